@@ -9,6 +9,7 @@ import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,11 +39,27 @@ class BlockedLoggingTest {
             if (!cause.equals("halt")) {
                 node.locks().lock("other", Duration.ofSeconds(20)).close();
             }
-            // The holder is told first, so the line may not even have been queued yet.
+            // On a caller's thread, the holder is told first, so the line may not even have been queued yet.
             while (log.events("has lost").isEmpty()) {
                 Thread.sleep(10);
             }
             assertEquals(1, log.events("lock 'orders' with token").size());
+        }
+    }
+
+    /** An action that exits the process leaves time only for the lines that are already queued. */
+    @Test
+    void theLineIsQueuedBeforeTheHolderCanReact() throws Exception {
+        try (Sinkron node = Sinkron.inMemory();
+                TestLog log = new TestLog("io.sinkron", Level.WARN)) {
+            for (int losses = 1; losses <= 100; losses++) {
+                CompletableFuture<Integer> lines = new CompletableFuture<>();
+                try (LockHandle lock = node.locks().lock("orders", Duration.ofSeconds(20))) {
+                    lock.onLost(() -> lines.complete(log.events("has lost").size()));
+                    node.locks().administration().forceRelease("orders");
+                    assertEquals(losses, lines.get(20, SECONDS));
+                }
+            }
         }
     }
 }

@@ -78,10 +78,13 @@ public final class KeptSession {
             return false;
         }
         Optional<String> locks = grants.describeHeld();
-        tellHolders();
-        gone.complete(null);
-        locks.ifPresent(held -> GrantHandle.LOG.warn(
+        Runnable tell = () -> {
+            tellHolders();
+            gone.complete(null);
+        };
+        Runnable log = () -> locks.ifPresent(held -> GrantHandle.LOG.warn(
                 "Node {} has lost {}: {}", calls.port().status().self(), held, why.getMessage()));
+        LossNotice.tellAndLog(tell, log);
         return true;
     }
 

@@ -1,6 +1,7 @@
 package io.sinkron.service.lock;
 
 import io.sinkron.logging.Log;
+import io.sinkron.logging.ServingThreads;
 import io.sinkron.runtime.Callbacks;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -86,5 +87,20 @@ final class LossNotice {
             }
         });
         return returned;
+    }
+
+    /**
+     * Tells the holders of a loss, and logs it. A {@linkplain ServingThreads serving thread} only queues the line, and
+     * does so first, because a holder may react by exiting the process. Any other thread logs last, because it waits
+     * for the logging backend, which may block.
+     */
+    static void tellAndLog(Runnable tell, Runnable log) {
+        if (ServingThreads.isCurrent()) {
+            log.run();
+            tell.run();
+        } else {
+            tell.run();
+            log.run();
+        }
     }
 }
