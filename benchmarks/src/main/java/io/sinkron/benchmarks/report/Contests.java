@@ -375,7 +375,12 @@ final class Contests {
             entries.addAll(List.of(ours, caffeine));
             goals.add(new Goal("1,000 hits, " + what, ours, caffeine, 1, MEAN_TIME, mark.getValue()));
         }
-        return new Contest("spring-values", "1,000 hits of typical values through @Cacheable", 110, entries, goals);
+        int crowdedRow = marks.size() + 1;
+        entries.add(Entry.peer("Sinkron, 8,192 lists of 20 beans", "linearizable", "SpringValues$OfSinkron", 1)
+                .sized(crowdedRow));
+        entries.add(Entry.peer("Caffeine, 8,192 lists of 20 beans", "this process only", "SpringValues$OfCaffeine", 1)
+                .sized(crowdedRow));
+        return new Contest("spring-values", "1,000 hits of typical values through @Cacheable", 125, entries, goals);
     }
 
     private static Contest misses() {

@@ -53,14 +53,18 @@ final class Launches {
         }
     }
 
-    /** Compares the first seconds of fresh servers under full load with their rate when they are warm. */
+    /** Compares the first minute of fresh servers under full load with their rate when they are warm. */
     static List<Mark> cold() throws IOException, InterruptedException {
         try (Contender locks = new Requests.ComparedPairs(new Servers(Servers.launcher()))) {
             Load load = new Load(locks);
             Figure first = Figure.of(run(load, 0, FIRST_MILLIS).perSecond(), "a second");
-            run(load, 0, WARM_UP_MILLIS - FIRST_MILLIS);
+            long restMillis = WARM_UP_MILLIS - FIRST_MILLIS;
+            double rest = run(load, 0, restMillis).perSecond();
+            Figure minute = Figure.of((first.value() * FIRST_MILLIS + rest * restMillis) / WARM_UP_MILLIS, "a second");
             Figure later = Figure.of(run(load, 0, FIRST_MILLIS).perSecond(), "a second");
-            return List.of(Mark.beside("lock pairs over HTTP in the first 10 s", first, "after a minute", later));
+            return List.of(
+                    Mark.beside("lock pairs over HTTP in the first 10 s", first, "after a minute", later),
+                    Mark.beside("lock pairs over HTTP in the first minute", minute, "after a minute", later));
         }
     }
 

@@ -6,6 +6,7 @@ import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
@@ -20,6 +21,11 @@ import org.springframework.context.annotation.Bean;
 @NullMarked
 public abstract class SpringValues extends Hits.LocalHits {
     private static final int ENTRIES = 256;
+
+    /** This row has so many lists that most of them exceed the starter's budget for templates. */
+    private static final int CROWDED_ROW = 7;
+
+    private static final int CROWDED_ENTRIES = 8_192;
     private static final int ELEMENTS = 20;
     private static final String DESCRIPTION = "A short description of the product, as a list shows it";
     private static final BigDecimal PRICE = new BigDecimal("19.99");
@@ -33,13 +39,21 @@ public abstract class SpringValues extends Hits.LocalHits {
                         shop::beans,
                         shop::withLists,
                         id -> shop.byTwo("acme", id),
-                        id -> shop.byRecord(new Query("acme", id)))
+                        id -> shop.byRecord(new Query("acme", id)),
+                        shop::beans)
                 .get(row - 1);
-        for (long id = 0; id < ENTRIES; id++) {
+        int entries = row == CROWDED_ROW ? CROWDED_ENTRIES : ENTRIES;
+        shop.allowLoads(entries);
+        for (long id = 0; id < entries; id++) {
             Object miss = method.apply(id);
             if (isShared && method.apply(id) == miss) {
                 throw new IllegalStateException("the value is not shared");
             }
+        }
+        if (row == CROWDED_ROW) {
+            // The caller has too few keys to reach all entries.
+            AtomicLong next = new AtomicLong();
+            return key -> method.apply(next.getAndIncrement() % CROWDED_ENTRIES);
         }
         return key -> method.apply(key % ENTRIES);
     }
@@ -120,7 +134,11 @@ public abstract class SpringValues extends Hits.LocalHits {
     /** The application. It fails after each entry was loaded once, so that no miss counts as a hit. */
     @EnableCaching
     public static class Shop {
-        private final AtomicInteger loads = new AtomicInteger();
+        private final AtomicInteger loadsLeft = new AtomicInteger();
+
+        public void allowLoads(int count) {
+            loadsLeft.set(count);
+        }
 
         @Cacheable("shop")
         public List<Item> immutables(long id) {
@@ -157,7 +175,7 @@ public abstract class SpringValues extends Hits.LocalHits {
         }
 
         private <T> T loaded(T value) {
-            if (loads.incrementAndGet() > ENTRIES) {
+            if (loadsLeft.decrementAndGet() < 0) {
                 throw new IllegalStateException("no hit");
             }
             return value;
