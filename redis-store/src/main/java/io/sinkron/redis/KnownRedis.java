@@ -53,7 +53,7 @@ final class KnownRedis {
         }
     }
 
-    /** Records in the file that the node uses this Redis. Blocks until the file is written. */
+    /** Records in the file that the node uses this Redis. Blocks while writing; a failure is only logged. */
     synchronized void served(Slots slots) {
         if (isWritten(slots)) {
             return;

@@ -16,9 +16,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects that Redis has lost writes to a queue that this node had acknowledged, as can happen in a failover. A queue
- * counts its sends and its acks, and both counts only grow. This class remembers the counts, and reads them again when
- * a different Redis server answers. The read is sent ahead of the queue's next call on the same connection, so no call
+ * Detects that Redis has lost queue writes that this node had acknowledged, as can happen in a failover. A queue counts
+ * its sends and its acks, and both counts only grow. This class remembers the counts, and reads them again when a
+ * different Redis server answers. The read is sent ahead of the queue's next call on the same connection, so no call
  * waits for it.
  *
  * <p>A loss goes undetected if this node has restarted too, or if a newer owner has claimed the queue first. The
@@ -68,7 +68,7 @@ final class LostWrites {
     private final Map<String, Loss> losses = new LinkedHashMap<>();
     private int lossesOfAll;
 
-    /** The servers for which all queues have been read. */
+    /** The Redis servers that were in use when {@link #tick} last found no queue left to check. */
     private List<String> servers = List.of();
 
     LostWrites(RedisRoutes routes, String prefix, LongSupplier nanos) {
@@ -103,7 +103,10 @@ final class LostWrites {
         read(queue, counts, epoch, channel);
     }
 
-    /** Updates the counts from the answers to operations, once they are as durable as the configuration requires. */
+    /**
+     * Updates the counts from the answers to operations. Call this once the operations are as durable as the
+     * configuration requires.
+     */
     synchronized void acknowledged(String queue, long epoch, List<QueueAnswer> answers, RedisChannel channel) {
         Counts counts = queues.get(queue);
         if (counts == null || counts.epoch != epoch || !counts.server.equals(channel.server())) {

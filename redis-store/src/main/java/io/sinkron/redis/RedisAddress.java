@@ -212,7 +212,8 @@ final class RedisAddress {
 
     /**
      * Returns whether connections begin with a TLS handshake. That holds for {@code redis+tls://} too, although Lettuce
-     * reads it as StartTLS: Redis has none, and Lettuce would send the password before the handshake.
+     * interprets that scheme as StartTLS. Redis doesn't support StartTLS, and Lettuce would send the password before
+     * the handshake.
      */
     boolean isTls() {
         return scheme.startsWith("rediss") || scheme.endsWith("ssl") || scheme.endsWith("tls");
@@ -225,7 +226,7 @@ final class RedisAddress {
                 : hosts.stream().map(host -> server(host, timeout)).toList();
     }
 
-    /** Returns how to connect to a server that Sentinel or a Redis Cluster has named. */
+    /** Returns the settings for connecting to a Redis server, which need not be one that the URI names. */
     RedisURI server(Host host, Duration timeout) {
         return build(at(host).withDatabase(database), user, password, timeout);
     }
@@ -262,7 +263,7 @@ final class RedisAddress {
         return uri;
     }
 
-    /** Returns the whole URI, with its credentials percent-encoded. */
+    /** Returns the whole URI, with its credentials percent-encoded. The user is omitted if the password is empty. */
     String encoded() {
         return scheme + "://" + (password.isEmpty() ? "" : encode(user) + ":" + encode(password) + "@") + location;
     }

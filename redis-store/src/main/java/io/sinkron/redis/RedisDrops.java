@@ -29,7 +29,8 @@ final class RedisDrops {
     }
 
     /**
-     * Records the counts of discarded messages that may follow a queue's replies, and returns the replies without them.
+     * If a queue's last reply holds counts of discarded messages, records the counts and returns the other replies.
+     * Otherwise returns all replies.
      */
     List<?> take(String queue, List<?> replies) {
         if (replies.isEmpty()

@@ -39,7 +39,7 @@ final class Sentinels {
      */
     record Primary(Host host, long epoch, long announcements) {}
 
-    /** The most Sentinels that are followed, unless the URI names more. */
+    /** The maximum number of Sentinels to connect to, unless the URI names more. */
     private static final int MAX_SENTINELS = 16;
 
     /** Once the connected Sentinels have answered, how much longer a query waits for those that are not connected. */

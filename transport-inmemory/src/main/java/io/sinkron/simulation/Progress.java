@@ -27,7 +27,7 @@ final class Progress {
         this.lastNanos = beganNanos;
     }
 
-    /** Prints a line if none was printed for five seconds. */
+    /** Prints a line if five seconds have passed since the last one or, for the first line, since construction. */
     synchronized void tell(Supplier<String> state) {
         long now = clock.getAsLong();
         if (now - lastNanos >= QUIET_NANOS) {

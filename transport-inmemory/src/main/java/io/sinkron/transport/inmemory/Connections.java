@@ -250,7 +250,10 @@ final class Connections {
             }
         }
 
-        /** Queues messages from the other end. Returns false if they would exceed {@link #MOST_BYTES}. */
+        /**
+         * Queues messages from the other end. Stops and returns false at the first message that would take a non-empty
+         * queue over {@link #MOST_BYTES}.
+         */
         private boolean arrive(List<byte[]> messages) {
             synchronized (Connections.this) {
                 if (endedHere != null) {

@@ -41,7 +41,7 @@ final class Backlog {
         return true;
     }
 
-    /** Frees all bytes of a connection, and ignores it from then on. Idempotent. */
+    /** Subtracts a connection's bytes from the total, and stops tracking the connection. Idempotent. */
     synchronized void close(Holder holder) {
         Held held = holders.remove(holder);
         if (held != null) {

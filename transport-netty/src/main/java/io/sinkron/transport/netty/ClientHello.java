@@ -40,8 +40,8 @@ record ClientHello(VersionRange messages, String cluster, String member) {
     /**
      * Reads the other end's handshake.
      *
-     * @throws BadFrameException if the frame is no such handshake, or doesn't fit this end's cluster and versions; the
-     *     message may be sent to the other end
+     * @throws BadFrameException if the frame is not a valid {@code ClientHello}, names another cluster, or has no
+     *     version in common with this end; the exception's message may be sent to the other end
      */
     static ClientHello decode(Frame frame, Connection.Context own) throws BadFrameException {
         ClientHello hello = Hello.decode(

@@ -34,7 +34,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 @SuppressWarnings("FutureReturnValueIgnored") // a channel reports its failures to its handlers
 final class Lobby {
-    /** The most connections that wait. */
+    /** The maximum number of connections that may wait in the lobby. */
     static final int MAX_WAITING = 2_048;
 
     private static final int MAX_FIRST_BYTES = Frame.LENGTH_BYTES + Frame.MAX_HANDSHAKE_LENGTH;

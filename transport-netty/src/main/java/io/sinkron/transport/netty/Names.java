@@ -26,7 +26,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Resolves host names without the JVM's DNS cache, which keeps an address for 30 s or forever, and a failed lookup for
  * 10 s. A library must not change those JVM-wide settings, so this class reads the hosts file and queries the name
- * servers itself. Its methods block, and must not run on an I/O thread. Thread-safe.
+ * servers itself. Lookups block, and must not run on an I/O thread. Thread-safe.
  */
 @NullMarked
 final class Names {

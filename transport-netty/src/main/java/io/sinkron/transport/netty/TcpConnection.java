@@ -40,7 +40,7 @@ final class TcpConnection implements Connection, Backlog.Holder {
     private volatile int version;
     private volatile boolean isOfAnotherCluster;
 
-    /** The messages that were sent since the last flush. Only the sending thread uses this field. */
+    /** The messages passed to {@link #send} since the last flush. Only the sending thread uses this field. */
     private List<Outgoing> batch = new ArrayList<>(1);
 
     private @Nullable Channel channel;
@@ -180,7 +180,7 @@ final class TcpConnection implements Connection, Backlog.Holder {
         }
     }
 
-    /** Closes the channel and tells the listener, once. */
+    /** Closes the channel and notifies the listener. Repeated calls do nothing. */
     void end(String reason) {
         if (isOver) {
             return;

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** Chooses the links of clients that a fault affects. Not thread-safe. */
+/** Chooses which links between clients and members a fault affects. Not thread-safe. */
 @NullMarked
 final class ClientCuts {
     private final SimulatedConnections connections;

@@ -22,8 +22,8 @@ final class GrayFaults {
     }
 
     /**
-     * Delays each message to and from a member by a randomly chosen time. The shortest delays are harmless. With the
-     * longest, a round trip outlasts the default lease and election timeout.
+     * Chooses one random delay, and applies it to all messages to and from a member. The shortest delays are harmless.
+     * With the longest, a round trip outlasts the default lease and election timeout.
      */
     Runnable slowMember(NodeId member, SeededRandom source) {
         mark("slow member");

@@ -78,7 +78,7 @@ public final class SeededCluster {
         this.faults = new FaultInjector(chosen, world, members, clients, returned, seed.split("faults"));
     }
 
-    /** Draws when and where the faults of a seed happen. */
+    /** Plans the time and target of each fault, using random numbers from {@code seed}. */
     public static List<PlannedFault> plan(SeededRandom seed, Faults faults, int members, int clients, long nanos) {
         FaultDraw draw = new FaultDraw(members, seed.split("faults"));
         List<PlannedFault> planned = new ArrayList<>(draw.draw(faults, nanos));
@@ -112,7 +112,10 @@ public final class SeededCluster {
         world.scheduler().runUntil(world.scheduler().nowNanos() + nanos);
     }
 
-    /** Lets time pass until a condition holds. Returns false if it doesn't within this time. */
+    /**
+     * Runs the simulation until a condition holds. Returns false if it still doesn't hold at the first check after more
+     * than {@code nanos} of simulated time.
+     */
     public boolean runUntil(BooleanSupplier condition, long nanos) {
         long end = world.scheduler().nowNanos() + nanos;
         while (!condition.getAsBoolean()) {

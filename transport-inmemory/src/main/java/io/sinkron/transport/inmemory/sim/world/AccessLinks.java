@@ -28,7 +28,7 @@ public final class AccessLinks {
         megabits.put(node, megabitsPerSecond);
     }
 
-    /** Makes each message to and from a machine take longer, as for one in another zone. */
+    /** Sets the extra latency of each message to and from a machine, as if the machine were in another zone. */
     public void distance(NodeId node, Duration oneWay) {
         distances.put(node, oneWay.toNanos());
     }
@@ -40,7 +40,7 @@ public final class AccessLinks {
         return rate == Integer.MAX_VALUE ? 0 : bytes * NANOS_PER_BYTE_AT_ONE_MEGABIT / rate;
     }
 
-    /** Returns how long a byte travels between two machines. */
+    /** Returns the extra one-way latency between two machines: the sum of their links' latencies. */
     long distanceNanos(NodeId from, NodeId to) {
         return distances.getOrDefault(from, 0L) + distances.getOrDefault(to, 0L);
     }

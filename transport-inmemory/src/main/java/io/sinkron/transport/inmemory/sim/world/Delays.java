@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Injects long delays between two steps of one operation, which evenly spread delays almost never produce. Each delay
- * targets one <em>kind</em> of event at one host: a class of message, or of another {@link Input} or {@link NodeEffect}
- * (output) of its state machine. Either the inputs of that kind arrive very late, or the process pauses right after an
- * effect of that kind.
+ * targets one <em>kind</em> of event at one host: the class of an {@link Input} or {@link NodeEffect} (output) of its
+ * state machine, or of the message, store request or answer that it carries. Either the inputs of that kind arrive very
+ * late, or the process pauses right after an effect of that kind.
  *
  * <p>The kind is chosen uniformly among those that the host has seen, so rare kinds are hit as often as heartbeats. Not
  * thread-safe.
@@ -31,7 +31,7 @@ final class Delays {
     private @Nullable Class<?> late;
     private @Nullable Class<?> pausing;
 
-    /** Holds one kind of input back from now on, until {@link #release}. */
+    /** Holds one randomly chosen kind of input back from now on, until {@link #release}. */
     void delayAKind(SeededRandom random) {
         late = draw(inputKinds, random);
     }

@@ -48,7 +48,7 @@ public final class SimulatedClient extends SimulatedHost {
 
     /**
      * Sets the addresses that the client uses from its next start, such as a load balancer's. The default is the
-     * founders' addresses.
+     * addresses of the cluster's founding members.
      */
     public void servers(List<String> addresses) {
         servers = addresses;

@@ -120,7 +120,10 @@ public final class SimulatedConnections {
         return end;
     }
 
-    /** Ends the connections of a process that has died. If its machine died too, its packets in transit are lost. */
+    /**
+     * Ends the connections of a node that has died or been replaced. If its machine has failed too, the packets that it
+     * has in transit are lost.
+     */
     void ended(NodeId node, boolean withMachine) {
         for (End end : at(node)) {
             end.abort(!withMachine);
@@ -332,7 +335,7 @@ public final class SimulatedConnections {
             }
         }
 
-        /** Hands over the packets that are due, up to the first one that must wait. */
+        /** Delivers the due packets to the other end, in order, and stops at the first one that must wait. */
         private void carry() {
             isCarrying = false;
             End receiver = Objects.requireNonNull(other);

@@ -56,7 +56,7 @@ public abstract class SimulatedHost {
     /** The longest delay between the end of a node's shutdown and the end of its process. */
     static final long STOP_NANOS = 2 * NANOS_PER_MILLI;
 
-    /** The delay before the host starts a new process, after the old one's node has stopped or been closed. */
+    /** The delay between a node stopping or being closed and the start of the process that replaces it. */
     static final long REPLACEMENT_NANOS = 1_000 * NANOS_PER_MILLI;
 
     private static final long NO_TIMER = Long.MAX_VALUE;
@@ -78,7 +78,7 @@ public abstract class SimulatedHost {
         MACHINE
     }
 
-    /** Makes a call from its id and the node's clock. */
+    /** Creates a call, given its id and the time on the node's clock. */
     @FunctionalInterface
     public interface CallFactory {
         /** Creates the call. */
@@ -536,7 +536,8 @@ public abstract class SimulatedHost {
     /**
      * Schedules a pause in the middle of a turn.
      *
-     * @param steps how many further steps (inputs, ticks and effects) run before the pause
+     * @param steps how many opportunities to pause are skipped first. There is one after each input, after each effect,
+     *     and between the phases of a turn
      * @param isAmongInputs whether to postpone the pause until the loop is taking inputs, so that messages that arrive
      *     during the pause are handled in the same turn
      */
@@ -558,7 +559,7 @@ public abstract class SimulatedHost {
         after(withinNanos, delays::forgetPause);
     }
 
-    /** Holds back all messages or answers of one randomly chosen kind, until {@code nanos} have passed. */
+    /** Holds back all inputs of one randomly chosen kind (see {@link Delays}) until {@code nanos} have passed. */
     public void delayAKind(long nanos, SeededRandom source) {
         if (isUp) {
             delays.delayAKind(source);
@@ -642,7 +643,8 @@ public abstract class SimulatedHost {
     /**
      * Makes a call at this node.
      *
-     * @param then receives the answer, once; an unknown outcome if the node dies first
+     * @param then receives the answer, once: a refusal if the node is down, or an unknown outcome if it dies before
+     *     answering
      * @return the call's id, for {@link #cancel}; 0 if the node is down
      */
     public long call(CallFactory factory, Consumer<Answer> then) {
@@ -863,12 +865,12 @@ public abstract class SimulatedHost {
         });
     }
 
-    /** Returns this node's clock, for code that reads its local cache copies. */
+    /** Returns this host's monotonic clock, for code that reads the node's local copies of cache entries. */
     public LongSupplier clock() {
         return this::localNanos;
     }
 
-    /** Tells the observers of an event that the node has published. */
+    /** Notifies the world's observers that the node has published an event. */
     abstract void published(NodeEvent event);
 
     private final class Side implements SimulatedConnections.Side {
