@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class ClusterSlots {
     /**
-     * While calls fail, another node is asked after this time, because the current one may be cut off from the rest.
+     * After a failed call, the slots are queried from the next node if the current one has been in use for this long,
+     * because it may be cut off from the rest of the cluster.
      */
     private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(1);
 

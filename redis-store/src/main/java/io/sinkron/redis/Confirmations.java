@@ -24,10 +24,10 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Waits until the writes of one connection have reached the Redis replicas and the disk. {@code WAIT} and
- * {@code WAITAOF} cover everything that Redis had done up to their connection's last write, and block all later
- * commands on that connection. Calls therefore share a <em>round</em> of these commands, which confirms every call that
- * was answered before it. Thread-safe.
+ * Waits until the writes of one connection have reached the Redis replicas, the disk, or both, as configured.
+ * {@code WAIT} and {@code WAITAOF} cover everything that Redis had done up to their connection's last write, and block
+ * all later commands on that connection. Calls therefore share a <em>round</em> of these commands, which confirms every
+ * call that was answered before it. Thread-safe.
  */
 @NullMarked
 final class Confirmations {

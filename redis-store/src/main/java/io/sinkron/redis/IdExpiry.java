@@ -30,7 +30,10 @@ final class IdExpiry {
     /** How many queues are visited concurrently. */
     private static final int AT_ONCE = 4;
 
-    /** The longest pause between two visits of a queue that has ids, because Redis's clock may jump. */
+    /**
+     * The longest delay with which a visit is scheduled. It is limited because Redis's clock may jump, so that ids
+     * expire earlier than predicted.
+     */
     private static final long MAX_PAUSE_MILLIS = 60_000;
 
     private static final long SOON_MILLIS = 1_000;
@@ -54,7 +57,10 @@ final class IdExpiry {
         this.clock = clock;
     }
 
-    /** Schedules a visit after operations on a queue, because they may have stored ids or changed how long ids stay. */
+    /**
+     * Schedules a visit if the operations claim the queue, configure it or send to it. After any of these, the queue
+     * may have ids that expire before the next scheduled visit.
+     */
     void used(String queue, List<QueueOp> operations) {
         long soonest = Long.MAX_VALUE;
         for (QueueOp operation : operations) {

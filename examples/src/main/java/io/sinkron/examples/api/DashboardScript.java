@@ -19,7 +19,7 @@ final class DashboardScript {
     /** Where the script is served. Keep this path, because during an upgrade the page may come from another release. */
     static final String PATH = "/main.js";
 
-    /** Each module comes after those that it requires. */
+    /** The modules' file names in load order: each comes after the modules that it requires. */
     static final List<String> MODULES = List.of(
             "dom.js",
             "api.js",

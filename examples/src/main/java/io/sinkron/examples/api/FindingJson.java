@@ -25,9 +25,10 @@ final class FindingJson {
     private FindingJson() {}
 
     /**
-     * Writes the findings of some nodes, the worst first. Those with the same code and subject are written once.
+     * Writes the given nodes' findings, the most severe first. Findings with the same code and subject are written
+     * once.
      *
-     * @param byNode the findings of each node that was asked, also of {@code self}
+     * @param byNode the findings of each node that was asked, including {@code self}
      */
     static void write(JsonWriter out, String self, Map<String, List<Finding>> byNode, List<String> notAsked) {
         Map<List<String>, Shared> distinct = new LinkedHashMap<>();

@@ -103,7 +103,10 @@ final class HealthRoutes {
                 });
     }
 
-    /** Fetches a member's findings. Never fails: if no answer arrives, the result is a {@code data-missing} finding. */
+    /**
+     * Fetches a member's findings. Never fails: if no usable answer arrives, the result is a {@code data-missing}
+     * finding.
+     */
     private CompletableFuture<List<Finding>> ask(Request request, ClusterMember member) {
         return CompletableFuture.completedFuture(member)
                 .thenCompose(to -> relay.get(request, to, "/findings", PATIENCE))

@@ -154,7 +154,8 @@ final class NamedCacheRoutes {
     }
 
     /**
-     * Converts a decimal key to its eight stored bytes if the cache's keys use {@link Codec#longs}; otherwise empty.
+     * Converts a decimal key to its eight stored bytes, and throws if it is not a 64-bit integer. Returns empty if the
+     * cache's keys don't use {@link Codec#longs}.
      */
     private static Optional<Bytes> asNumber(Bytes given, String format) {
         if (!format.startsWith(LONG_KEYS)) {

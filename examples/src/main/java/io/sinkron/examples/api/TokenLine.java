@@ -15,7 +15,7 @@ import org.jspecify.annotations.NullMarked;
  * @param asWritten the first word, which is the token with any quotes around it
  * @param rest the words after it, without quotes
  * @param isCutByComment whether a comment begins within the last of those words, with no space before it
- * @param place the line and the file, for errors
+ * @param place the line number and the file's path, for use in error messages
  */
 @NullMarked
 public record TokenLine(String asWritten, List<String> rest, boolean isCutByComment, String place) {
@@ -26,7 +26,8 @@ public record TokenLine(String asWritten, List<String> rest, boolean isCutByComm
     /**
      * Returns the lines that have a token.
      *
-     * @throws IOException if there is none, or the file can't be used; the message never contains a token
+     * @throws IOException if the file can't be read, has no token, or has one that HTTP can't send; the message never
+     *     contains a token
      */
     public static List<TokenLine> read(Path file) throws IOException {
         List<TokenLine> found = new ArrayList<>();

@@ -28,7 +28,10 @@ public final class HttpClients {
 
     private HttpClients() {}
 
-    /** Returns a client for these URLs that trusts the authorities of {@code tls}, or else those of the JVM. */
+    /**
+     * Returns a client for these URLs that trusts the certificate authorities of {@code tls}, or the JVM's default ones
+     * if {@code tls} is empty.
+     */
     static HttpClient create(List<String> urls, Optional<SSLContext> tls) {
         HttpClient.Builder builder =
                 HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(CONNECT);

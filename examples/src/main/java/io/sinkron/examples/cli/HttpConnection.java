@@ -45,8 +45,8 @@ public final class HttpConnection implements AutoCloseable {
     public record Answer(int status, String body) {}
 
     /**
-     * Converts a URL into one for which {@link URI#getHost} returns a host. That method returns null for some names,
-     * such as those with an underscore.
+     * Converts a URL into one for which {@link URI#getHost} returns a host. This is needed because {@code getHost}
+     * returns null for some names, such as those with an underscore.
      */
     interface Resolver {
         URI resolve(URI url) throws IOException;

@@ -15,8 +15,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * Builds the table of {@code lock ticks --details}. For each job, it shows the last <i>tick</i> (the due time of the
- * last run), the holder of the job's lock, and the <i>findings</i> (problems that the members have detected). These are
- * joined by name, so the table also includes jobs that have no record in {@code job list}.
+ * last run), the holder of the job's lock, and the <i>findings</i> (problems that the members have detected). Every job
+ * with a tick or a finding gets a row, even if {@code job list} doesn't show it.
  */
 @NullMarked
 final class JobReport {

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 final class LockAdminCommands {
     private LockAdminCommands() {}
 
-    /** Returns the name to display for a lock's holder: its label, or else the name of its owner. */
+    /** Returns the name to display for a lock's holder: its label, or its owner name if it has no label. */
     static String who(JsonNode holder) {
         return holder.path("label").asText(holder.path("owner").asText());
     }

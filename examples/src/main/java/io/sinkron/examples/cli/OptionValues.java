@@ -20,7 +20,10 @@ import picocli.CommandLine.TypeConversionException;
  */
 @NullMarked
 final class OptionValues {
-    /** Separates the items of a list. {@link String#split} drops the empty item after a trailing comma. */
+    /**
+     * The regular expression that separates the items of a list. {@link String#split} drops the empty item after a
+     * trailing comma.
+     */
     static final String COMMA = ",\\s*";
 
     private static final Pattern SPACES_AROUND = Pattern.compile("^[\\s\\h\uFEFF]+|[\\s\\h\uFEFF]+$");

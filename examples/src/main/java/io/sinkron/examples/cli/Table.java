@@ -66,7 +66,8 @@ final class Table {
     }
 
     /**
-     * Formats a duration in the largest unit that gives a number of at least 2, such as {@code 350ms} or {@code 12h}.
+     * Formats a duration as a whole number with a unit, such as {@code 350ms} or {@code 12h}. It switches to the next
+     * larger unit at 2 seconds, 2 minutes, 2 hours and 2 days.
      */
     static String time(long millis) {
         long seconds = millis / 1_000;

@@ -15,7 +15,7 @@ final class DateField {
 
     private DateField() {}
 
-    /** Returns the value for a time of the wall clock. */
+    /** Returns the header's value for a time in epoch milliseconds. */
     static CharSequence at(long wallMillis) {
         long second = Math.floorDiv(wallMillis, 1_000);
         Formatted known = last;

@@ -25,8 +25,8 @@ public final class Training {
     private Training() {}
 
     /**
-     * Runs the three nodes, and exits with 0 if they have served a short load. The commands that it runs read no
-     * options from the environment.
+     * Runs the three nodes, and exits with 0 if a short run of {@code sinkron load} against them succeeds. The CLI
+     * commands that this method runs read no options from the environment.
      */
     public static void main(String[] arguments) throws IOException, InterruptedException, StartException {
         System.setProperty("sinkron.log.level", "INFO");

@@ -3,8 +3,8 @@ package io.sinkron.examples.migrate;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * The numbers of migrated queues, messages and cache keys, for the migration's report. Cache keys include those that
- * were deleted or have expired.
+ * The numbers of migrated queues, messages and cache keys, for the migration's report. The number of cache keys
+ * includes deleted and expired keys that are still stored.
  */
 @NullMarked
 record Counts(long queues, long messages, long cacheKeys) {

@@ -74,7 +74,8 @@ final class FirstLevelImage {
 
     /**
      * Returns a command id that the image's state accepts as new. It uses a node's known incarnation (the number of its
-     * last start), because a newer one would look like a restart, and end that node's lock waits.
+     * last start), because a newer one would look like a restart, and end that node's lock waits. If the state has no
+     * record of any node's commands, the id is one of the node {@code otherwise}.
      */
     CommandId unusedCommandId(NodeId otherwise) {
         return state.call("answers").list("snapshot").stream()
@@ -126,7 +127,8 @@ final class FirstLevelImage {
         // far above the old ones, which are log indexes.
         out.varint(0).count(settings.size());
         settings.forEach((label, value) -> out.text(label).varint(value));
-        // Fields: the longest lease, the log index of its last change, and "no move between stores in progress".
+        // Fields: the duration of the longest lease that may still be valid, the log index at which the lease setting
+        // last changed, and whether data is being moved between stores.
         out.varint(Setting.LEASE_MILLIS.initial()).varint(0).bool(false);
         OldValue views = state.call("view").call("snapshot");
         view(views.call("current"));
@@ -166,7 +168,7 @@ final class FirstLevelImage {
             each(lock, "holders", this::hold);
             each(lock, "upgrades", this::place);
             each(lock, "queue", this::place);
-            // Fields that the old release lacks: no waiting requests for several locks, and no minimum hold time.
+            // Fields that the old release lacks: no waiting multi-lock requests, and no minimum hold time.
             out.count(0).varint(0);
         }
     }
@@ -233,7 +235,7 @@ final class FirstLevelImage {
         });
     }
 
-    /** Adds the queues that exist; returns how many they are and how many messages they have. */
+    /** Adds the existing queues to the image, and returns the numbers of queues and messages added. */
     Counts addQueues() {
         Counts counts = Counts.NONE;
         for (OldValue queue : state.call("queues").call("snapshot").list("queues")) {

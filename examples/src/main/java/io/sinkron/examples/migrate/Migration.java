@@ -26,12 +26,12 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The new directories are written to a temporary directory next to the target. That directory is renamed to the
  * target in the last step, after the keys in Redis have been copied. The target therefore has content only if the whole
- * migration is done. A run after an interruption discards what it finds and begins again, with a new cluster id, so
- * that the results of two runs can't be mixed.
+ * migration is done. A run after an interruption discards the unfinished output and begins again, with a new cluster
+ * id, so that the results of two runs can't be mixed.
  */
 @NullMarked
 public final class Migration {
-    /** The file in the target that has the report. */
+    /** The name of the report file in the target directory. */
     private static final String REPORT = "migration.txt";
 
     private static final String CLUSTER_ID = "new cluster: ";
@@ -175,7 +175,10 @@ public final class Migration {
         }
     }
 
-    /** Returns the report of the run that made the target, if that run had the same data. */
+    /**
+     * Returns the report of the earlier run that created the target directory. Throws if there is no report, if that
+     * run migrated other data, or if Redis lacks the keys that it copied.
+     */
     private List<String> earlierReport(List<String> source) throws IOException {
         Path file = target.resolve(REPORT);
         if (!Files.isRegularFile(file)) {

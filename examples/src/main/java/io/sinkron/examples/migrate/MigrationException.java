@@ -2,7 +2,10 @@ package io.sinkron.examples.migrate;
 
 import org.jspecify.annotations.NullMarked;
 
-/** A migration was refused, or failed. The message names the cause and the next step; the old data is unchanged. */
+/**
+ * A migration was refused, or failed. The message names the cause, and often what to do next; the old data is
+ * unchanged.
+ */
 @NullMarked
 public final class MigrationException extends RuntimeException {
     private static final long serialVersionUID = 1L;

@@ -11,8 +11,8 @@ import org.jspecify.annotations.NullMarked;
  * The operator's arguments of a migration.
  *
  * @param oldJar the jar that wrote the data
- * @param peers the nodes that the old servers were started with, and their addresses
- * @param directories the old data directories by their nodes, at least one
+ * @param peers the node ids and addresses from the old servers' {@code --peers} option
+ * @param directories the old data directories, keyed by node id; must not be empty
  * @param target the directory to create, with one data directory for each member
  * @param cluster the cluster's name
  * @param redis where the old keys are, if Redis was used

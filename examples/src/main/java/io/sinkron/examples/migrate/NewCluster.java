@@ -34,14 +34,17 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class NewCluster {
-    /** The first log segment is small. The node sizes later segments to suit its own volume. */
+    /** Keeps the first log segment small. The running node chooses the size of later segments. */
     private static final FileLogOptions SMALL_SEGMENT = FileLogOptions.ofSegmentBytes(1 << 20);
 
     private final long incarnation;
     private final Configuration members;
     private final RecoveredCluster recovered;
 
-    /** Loads the image into this release's tables, which checks it, and raises it to the highest feature level. */
+    /**
+     * Validates the image by loading it into this release's state tables, and raises the loaded state to the highest
+     * feature level.
+     */
     NewCluster(OldCluster old, FirstLevelImage image, long id) {
         incarnation = Math.max(System.currentTimeMillis(), old.lastIncarnation() + 1);
         members = new Configuration(

@@ -37,7 +37,9 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class OldKeys implements AutoCloseable {
-    /** The command timeout. It is long because a single command copies the largest key of a long queue. */
+    /**
+     * The timeout of a Redis command. It is long because a single {@code COPY} copies all message bodies of a queue.
+     */
     private static final Duration PATIENCE = Duration.ofMinutes(10);
 
     private static final int PAGE = 1_000;
@@ -140,7 +142,8 @@ final class OldKeys implements AutoCloseable {
     }
 
     /**
-     * Checks that a queue is undamaged and fits the logs. If release 0.1.0 was started on the old keys, it treated them
+     * Checks that release 0.1.0 hasn't written messages to a queue, and that the queue's epoch is not newer than the
+     * old log's (unless that release has read the queue). If release 0.1.0 was started on the old keys, it treated them
      * as its own: it wrote the field {@code caller} when it read a queue, and {@code settings} when it sent a message.
      */
     private void check(String name, Map<String, String> meta, long epoch) {

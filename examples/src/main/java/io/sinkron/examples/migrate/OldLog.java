@@ -9,7 +9,8 @@ import org.jspecify.annotations.NullMarked;
  * The contents of one old data directory.
  *
  * @param incarnation the number of the node's last start with this directory
- * @param identity distinguishes this directory from others that the same node has had; 0 for a founder's original one
+ * @param identity distinguishes this directory from others that the same node has had; 0 for the first directory of one
+ *     of the cluster's initial members
  * @param snapshot the latest snapshot
  * @param entries the entries after the snapshot, in order
  */

@@ -34,7 +34,7 @@ final class OldRelease implements Closeable {
         loader = new URLClassLoader(new URL[] {jar.toUri().toURL()}, ClassLoader.getPlatformClassLoader());
     }
 
-    /** Refuses a jar with another log format. */
+    /** Throws unless the old jar uses log format {@link #LOG_FORMAT}. */
     void checkFormat() {
         Object format = type("wal.RecordFormat").constant("FORMAT_VERSION").value();
         if (!format.equals(LOG_FORMAT)) {

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * An object or a class of the old jar, used by reflection. Arguments may be {@code OldValue}s themselves.
  *
- * @param value the object; a class for its static members and constructors
+ * @param value the wrapped object, or a {@code Class} whose static members and constructors are to be used
  */
 @NullMarked
 record OldValue(Object value) {
@@ -42,14 +42,14 @@ record OldValue(Object value) {
         return reflect(() -> method.invoke(value, plain));
     }
 
-    /** Calls a constructor of this class. */
+    /** Calls a constructor of the wrapped class. */
     OldValue create(Object... arguments) {
         Object[] plain = plain(arguments);
         Constructor<?> constructor = find(type().getDeclaredConstructors(), type().getName(), plain);
         return reflect(() -> constructor.newInstance(plain));
     }
 
-    /** Returns a static field of this class. */
+    /** Returns the value of a static field of the wrapped class. */
     OldValue constant(String name) {
         return reflect(() -> {
             Field field = type().getDeclaredField(name);
@@ -66,7 +66,7 @@ record OldValue(Object value) {
         return (Boolean) call(component).value;
     }
 
-    /** Returns a text, or the name of an enum's constant. */
+    /** Returns a record component as a string. For an enum constant, that is its name. */
     String text(String component) {
         return call(component).value.toString();
     }

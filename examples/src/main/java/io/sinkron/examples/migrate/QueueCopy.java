@@ -20,7 +20,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class QueueCopy {
-    /** The keys whose format hasn't changed. */
+    /** The suffixes of the queue's keys that have the same format in both releases. */
     private static final List<String> SAME = List.of(
             "body",
             "ready",
@@ -59,7 +59,7 @@ final class QueueCopy {
     /**
      * Prepares the copy.
      *
-     * @param from what the names of the queue's old keys begin with, up to the colon after its name
+     * @param from the prefix of the queue's old keys, including the colon after the queue's name
      * @param to the same for the new keys
      * @param meta the old settings and counters; a field with its default value may be missing
      */

@@ -126,7 +126,7 @@ public final class OrderService {
         }
     }
 
-    /** Writes all of the text or nothing, also if the process is killed. */
+    /** Writes the file atomically, so that it is never left half written, even if the process is killed. */
     private void write(Path file, String text) throws IOException {
         Path draft = Files.writeString(Files.createTempFile(folder, "draft", null), text);
         Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);

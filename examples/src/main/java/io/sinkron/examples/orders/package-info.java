@@ -1,4 +1,7 @@
-/** A whole service without a framework, which the manual's page on production explains. The server doesn't use it. */
+/**
+ * A complete example service that uses no framework, explained in {@code docs/production.md}. The server doesn't use
+ * it.
+ */
 @NullMarked
 package io.sinkron.examples.orders;
 

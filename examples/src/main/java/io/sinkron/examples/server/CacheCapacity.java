@@ -7,7 +7,7 @@ import org.jspecify.annotations.NullMarked;
  * copy of each of those entries.
  *
  * @param entries the maximum number of keys
- * @param bytes the maximum size of the keys and values
+ * @param bytes the maximum total size of the keys and values
  */
 @NullMarked
 public record CacheCapacity(int entries, long bytes) {

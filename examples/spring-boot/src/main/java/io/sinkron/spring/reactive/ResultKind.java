@@ -14,7 +14,10 @@ import org.springframework.util.ClassUtils;
 /** How a method reports the end of its work. Loads no class of Reactor or Kotlin. */
 @NullMarked
 public enum ResultKind {
-    /** The method blocks, or has an asynchronous result that Sinkron's annotations don't support. */
+    /**
+     * The method is synchronous, has an asynchronous result that Sinkron's annotations don't support, or needs a Kotlin
+     * library that is missing.
+     */
     OTHER,
     FUTURE,
     MONO,
@@ -84,7 +87,7 @@ public enum ResultKind {
         return method.getParameterCount() - (KotlinDetector.isSuspendingFunction(method) ? 1 : 0);
     }
 
-    /** Whether the method returns a {@code Mono}, a {@code Flux} or a {@code Flow}, or is a suspending function. */
+    /** Whether this is {@link #MONO}, {@link #FLUX}, {@link #FLOW} or {@link #SUSPENDING}. */
     public boolean isReactive() {
         return this != OTHER && this != FUTURE;
     }

@@ -24,7 +24,7 @@ public final class Results {
     /**
      * Calls a reactive method, subscribes to its result, and drops the values.
      *
-     * @param arguments without the continuation of a suspending function
+     * @param arguments the method's arguments, without the continuation of a suspending function
      * @return a future that completes when the result does; cancelling it cancels the subscription
      */
     public static CompletableFuture<?> subscribe(

@@ -12,8 +12,8 @@ import org.jspecify.annotations.NullMarked;
  * A locked method or a transaction, within which nested calls share one lock owner. They can therefore re-enter a lock
  * that the scope holds, instead of waiting for it forever.
  *
- * <p>The cluster grants a lock to all calls of one owner, even if they run concurrently. They therefore take turns
- * through a second lock, which each acquires as an owner of its own.
+ * <p>The cluster grants a lock to all calls of one owner, even if they run concurrently. To exclude each other, these
+ * calls also acquire a second lock, each under a different owner name.
  *
  * @param id distinguishes nested scopes that have the same owner
  */

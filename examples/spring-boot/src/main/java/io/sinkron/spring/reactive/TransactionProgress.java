@@ -128,7 +128,7 @@ final class TransactionProgress {
      * cancelled inner transaction, and must not end this transaction while it can still commit.
      *
      * @param transaction the transaction whose synchronization was called. The result is false unless it is the one
-     *     passed to {@link #follow}. The two can differ, because a transaction whose manager is not a bean uses the
+     *     passed to {@link #follow}. It may be another one, because a transaction whose manager is not a bean uses the
      *     progress object of the enclosing transaction
      */
     boolean doubts(ReactiveTransaction transaction, int outcome) {

@@ -25,11 +25,12 @@ public final class Transactions {
     private Transactions() {}
 
     /**
-     * If the bean is a configurable, non-reactive transaction manager, notes when its transactions begin, and checks
-     * locks directly before each commit that may write. If a check throws, the transaction rolls back.
+     * If the bean is a configurable, non-reactive transaction manager, adds a listener that records when each
+     * transaction begins, and checks locks directly before each commit that may write. If a check throws, the
+     * transaction rolls back.
      *
      * @param holdsLocks whether the committing thread is within a locked method
-     * @param check checks the locks of those methods
+     * @param check throws if a locked method that the committing thread is running has lost its lock
      */
     public static void watch(Object bean, BooleanSupplier holdsLocks, Runnable check) {
         if (ARE_PRESENT) {
@@ -46,7 +47,7 @@ public final class Transactions {
     private static final class Present {
         static void watch(Object bean, BooleanSupplier holdsLocks, Runnable check) {
             if (bean instanceof PlatformTransactionManager && bean instanceof ConfigurableTransactionManager manager) {
-                // The application may have set an immutable list.
+                // Copy the list of listeners first, because the application may have set an immutable one.
                 manager.setTransactionExecutionListeners(new ArrayList<>(manager.getTransactionExecutionListeners()));
                 manager.addListener(new Listener(holdsLocks, check));
             }
