@@ -67,8 +67,8 @@ final class BootProvider {
     }
 
     /**
-     * Returns the provider, or nothing if the application doesn't use Spring Boot's cache configuration. The
-     * application must define no cache manager at this moment.
+     * Returns the provider, or nothing if the application doesn't use Spring Boot's cache configuration. No cache
+     * manager bean may be defined when this is called, or Spring Boot would skip that configuration.
      */
     static Optional<BootProvider> find(ConfigurableApplicationContext context) {
         // The condition report lists Boot's cache configuration only if the application imports it and doesn't exclude
@@ -113,7 +113,7 @@ final class BootProvider {
         return copy;
     }
 
-    /** Returns the provider's value of {@code spring.cache.type}. */
+    /** Returns the provider's name in lower case, such as {@code redis}, derived from its configuration class. */
     String name() {
         return configuration.getSimpleName().replace("CacheConfiguration", "").toLowerCase(Locale.ROOT);
     }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A key of one of Spring's caches. Its text, which {@link KeyText} writes, is the key of the entry in the cluster.
  * Different keys may have the same text, because a {@code toString()} needn't show every field. So an entry also stores
- * a digest of its key's fields, and a hit compares it.
+ * a digest of its key's fields, which a read compares with the digest of the requested key.
  *
  * @param fields that digest, or {@link #NO_FIELDS} if the text alone tells this key from all others
  */

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class CacheOutage {
-    /** With more missed keys than this, the whole cache is cleared instead. */
+    /** The maximum number of missed keys to remember. If there are more, the recovery clears the whole cache. */
     static final int MAX_MISSED_KEYS = 1_000;
 
     private static final Log LOG = Log.of(CacheOutage.class);
@@ -79,7 +79,7 @@ final class CacheOutage {
         this.eviction = eviction;
     }
 
-    /** Returns whether the failure of a call must reach its caller. */
+    /** Returns whether the cluster is required, so that a call that fails because of an outage throws to its caller. */
     boolean isRequired() {
         return isRequired;
     }

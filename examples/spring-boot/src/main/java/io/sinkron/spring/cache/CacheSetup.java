@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * @param config the options of the coherent cache behind it
  * @param type the class of the values, if the application has named one
  * @param areValuesLocal whether values are never shared as JSON, and stay in the process that has loaded or put them
- * @param isTransactionAware whether a transaction's writes wait for its commit
+ * @param isTransactionAware whether the cache takes part in transactions; see {@link PendingWrites} and
+ *     {@link ReactiveWrites}
  * @param loadTimeout the time limit for a load with {@code sync = true}; null if the application has set none
  * @param version the cache's option {@code version}, which separates incompatible method results; empty for none
  */

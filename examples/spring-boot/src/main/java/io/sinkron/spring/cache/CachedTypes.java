@@ -15,7 +15,7 @@ import org.springframework.cache.interceptor.CacheOperationSource;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ReflectionUtils;
 
-/** Looks at the types that an application's methods cache, without creating a bean. */
+/** Inspects the result types of the application's caching methods, without creating any bean. */
 @NullMarked
 final class CachedTypes {
     private CachedTypes() {}

@@ -66,7 +66,7 @@ final class DecodedValues {
      * Keeps a value if it is immutable throughout. An {@code ArrayList} of such values is kept too, and each hit gets a
      * list of its own with the same elements. The size of the stored bytes counts towards the byte limit.
      *
-     * @return whether the value qualified, and was kept
+     * @return whether the value qualified; it may still have been dropped at once because of the limits
      */
     boolean offer(String key, Bytes stored, Type type, Object value) {
         if (value.getClass() == ArrayList.class && ((List<?>) value).stream().allMatch(PlainData::isImmutable)) {

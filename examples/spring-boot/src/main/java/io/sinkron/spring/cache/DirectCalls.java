@@ -22,9 +22,9 @@ import org.springframework.util.Assert;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The rules for <i>direct</i> calls, which the application makes on Spring's {@code Cache} itself. The value of a
- * direct {@code put} has no annotated method that could load it again. It is therefore shared with other instances even
- * if it doesn't come back from JSON unchanged.
+ * The rules for <i>direct</i> calls, in which the application uses Spring's {@code Cache} without an annotation. The
+ * value of a direct {@code put} has no annotated method that could load it again. It is therefore shared with other
+ * instances even if it doesn't come back from JSON unchanged.
  */
 @NullMarked
 final class DirectCalls {

@@ -48,7 +48,8 @@ public final class JacksonCodec<T> implements Codec<T> {
     /**
      * Creates a codec.
      *
-     * @param decoders returns the type's deserializer, and the mapper's settings that can be application code
+     * @param decoders returns the type's deserializer, and any objects in the mapper's configuration that may run
+     *     application code during decoding
      */
     public JacksonCodec(Conversion<T, byte[]> encoder, Conversion<byte[], T> decoder, Callable<List<?>> decoders) {
         this.encoder = encoder;

@@ -29,7 +29,10 @@ import org.springframework.util.ReflectionUtils;
  */
 @NullMarked
 final class KeyFields implements KeyText.Parts {
-    /** Keeps a key that refers to a service or a database session from being followed through the whole heap. */
+    /**
+     * The maximum number of objects in one description. Without a limit, describing a key that refers to a service or a
+     * database session could traverse the whole heap.
+     */
     private static final int MAX_OBJECTS = 1_000;
 
     private static final int MAX_DEPTH = 20;

@@ -17,7 +17,7 @@ import org.springframework.util.ConcurrentLruCache;
  * its <i>basis</i>, and is valid only while the key's entry in the cluster has the same basis.
  *
  * <p>An entry's basis is its version, unless the entry stores a basis explicitly. A {@link StoredJson} entry may store
- * one in its header, and a <i>token</i> is an entry that stores nothing else. An explicit basis keeps the objects valid
+ * one in its header, and a <i>token</i> is an entry that stores only a basis. An explicit basis keeps the objects valid
  * when only the version changes. That happens when a token replaces the placeholder of a load, or when a read rewrites
  * the token to extend its idle time.
  */

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Finds a field of a value whose content doesn't come back from JSON. A number or a collection that comes back as
  * another class doesn't count as lost, and neither does a time that comes back in another zone.
  *
- * <p>The search serves only a warning, so it takes a sample of a large value. It descends only into fields that were
- * written to the JSON, and so loads no lazy association.
+ * <p>The result is used only for a warning, so only a part of a large value is searched. The search descends only into
+ * fields that were written to the JSON, and so loads no lazy association.
  */
 @NullMarked
 final class LostFields {
@@ -32,7 +32,7 @@ final class LostFields {
     private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
     private int copies;
 
-    /** Writes an object as JSON, and reads it as its own class. */
+    /** Copies an object by writing it as JSON and reading that JSON back as the same class. */
     interface Copier {
         @Nullable
         Object copy(Object value) throws Exception;
@@ -41,7 +41,7 @@ final class LostFields {
     /**
      * An object that is still to be compared with its copy.
      *
-     * @param copy null for an element of a collection whose order JSON may have changed
+     * @param copy the matching object in the decoded value; null if it is unknown, as for an element of a set or a map
      * @param isInField whether the object was reached through a field. It must then not be serialized on its own,
      *     because the field's annotations may exclude parts of it
      */
@@ -135,7 +135,7 @@ final class LostFields {
         return elements != null && elements.isEmpty();
     }
 
-    /** Returns the elements of a collection, map, optional or object array; null for any other value. */
+    /** Returns the elements of a collection, optional or object array, or the values of a map; otherwise null. */
     private static @Nullable Collection<?> elements(Object value) {
         if (value instanceof Map<?, ?> map) {
             return map.values();

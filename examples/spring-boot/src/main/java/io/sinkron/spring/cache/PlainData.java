@@ -151,7 +151,7 @@ final class PlainData {
     /**
      * Compares plain data with its copy, class by class and field by field, and collections in their order.
      *
-     * @throws IllegalArgumentException with the place of the first difference, but without the data
+     * @throws IllegalArgumentException if they differ; the message says where, but contains none of the data
      */
     static void checkSame(Object value, @Nullable Object copy) {
         new PlainData().compare(value, copy, "the value");
@@ -192,8 +192,8 @@ final class PlainData {
     }
 
     /**
-     * Returns whether a value and all its parts are immutable, so that all callers may get the same object. An
-     * application's class counts as immutable if all its fields are final.
+     * Returns whether a value and all its parts are immutable, so that all callers may get the same object. An object
+     * of an application's class qualifies only if all its state is in final fields.
      */
     static boolean isImmutable(@Nullable Object value) {
         return isImmutable(value, 0);

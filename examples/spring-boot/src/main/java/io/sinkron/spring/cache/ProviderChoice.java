@@ -30,7 +30,8 @@ import org.springframework.context.ConfigurableApplicationContext;
 
 /**
  * Decides whether Sinkron or Spring Boot's own provider serves the application's caches, once all bean definitions are
- * known. Spring Boot's provider stays if the application has configured it, and nothing asks for Sinkron's caches.
+ * known. Spring Boot's provider stays if the application has configured it, and has configured neither Sinkron's caches
+ * nor a cluster. An application's own node bean or node customizer counts as a configured cluster.
  */
 @NullMarked
 public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor {
@@ -99,8 +100,8 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
             provider.installBesideSinkron(registry);
         }
         registry.registerBeanDefinition(MANAGER, own);
-        // Log the choice already here. If a bean injects the cache manager of the replaced provider, the startup may
-        // fail before any manager is created.
+        // Log the choice now, without waiting for the manager's creation. If a bean injects the cache manager of the
+        // replaced provider, the startup may fail before any manager is created.
         announce(!mayHaveCluster());
     }
 
@@ -221,7 +222,7 @@ public final class ProviderChoice implements BeanDefinitionRegistryPostProcessor
      * Logs the choice again, as a warning, if Sinkron has replaced a provider that shares entries between instances,
      * and the node has turned out to run alone. The first log message assumed that the node would have a cluster.
      *
-     * @param isAlone whether the node is a cluster of its own
+     * @param isAlone whether the node runs alone, as a single-node cluster
      */
     public void report(boolean isAlone) {
         if (isAlone && replaced != null && replaced.isShared() && mayHaveCluster()) {

@@ -47,7 +47,7 @@ final class PureCode {
 
     /**
      * The methods of {@link #PURE_CLASSES} that count as impure nevertheless. They depend on more than their arguments,
-     * or return something that a copy can't reproduce, such as a view or a map in access order.
+     * or return something that a {@link Template} can't reproduce, such as a view or a map in access order.
      */
     private static final Pattern IMPURE_METHODS = Pattern.compile(
             "\\.(now|random|shuffle|system|[gs]etDefault|get(Boolean|Integer|Long)\\(Ljava/lang/String|hash|asList)"

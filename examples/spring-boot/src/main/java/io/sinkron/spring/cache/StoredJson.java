@@ -8,8 +8,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * The stored form of a cache value that all instances share: a header, the value's JSON, and a trailer. The header and
- * the trailer are encoded as white space, with two bits in each character, so every older release reads them as a part
- * of the JSON.
+ * the trailer are encoded as white space, with two bits in each character, so a release that doesn't know them still
+ * sees valid JSON.
  *
  * <p>The trailer begins with the fingerprint of the type that the value was written as. The {@linkplain CollectionKinds
  * kinds of its collections} follow. Entries of release 0.2.0 have no trailer.

@@ -43,7 +43,7 @@ final class Template implements Supplier<Object> {
         }
     };
 
-    /** Builds an object from a new array of its parts. */
+    /** Builds an object from its parts, such as its field values or elements. Each call gets a fresh array. */
     private interface Maker {
         Object make(@Nullable Object[] parts) throws ReflectiveOperationException;
     }
@@ -78,7 +78,7 @@ final class Template implements Supplier<Object> {
         return isFixed && PlainData.parts(part).stream().allMatch(Template::isShareable);
     }
 
-    /** Returns a template that shares no mutable part with the value, or null if a copy would differ from the value. */
+    /** Returns a template that shares no mutable part with the value, or null if the value can't be copied exactly. */
     static @Nullable Template of(Object value) {
         try {
             Assert.isTrue(!PlainData.check(value), "the value has a cycle");
@@ -90,7 +90,10 @@ final class Template implements Supplier<Object> {
         }
     }
 
-    /** Returns a generous estimate of the heap that the template of a value needs. The value must have a template. */
+    /**
+     * Returns a generous estimate of the heap that the template of a value needs. The value must have no reference
+     * cycle.
+     */
     static long estimateBytes(@Nullable Object value) {
         if (value == null || value instanceof Enum || value instanceof Boolean) {
             return 0;

@@ -19,7 +19,7 @@ import org.springframework.util.ClassUtils;
  * The type of value that a caller of a cache expects.
  *
  * @param declared the type that each value must have
- * @param rawClass its class, boxed
+ * @param rawClass the raw class of {@code declared}, or its wrapper class if it is primitive
  * @param usual the type that is used to encode values, and to decode entries that don't record their type; null if it
  *     is unknown
  */
@@ -30,7 +30,7 @@ record ValueType(
         @Nullable Type usual) {
     private static final ResolvableType OBJECT = ResolvableType.forClass(Object.class);
 
-    /** Returns the type of a caller that takes any value. */
+    /** Returns the value type for a caller that accepts values of any class. */
     static ValueType any(@Nullable Type usual) {
         return new ValueType(OBJECT, Object.class, usual);
     }

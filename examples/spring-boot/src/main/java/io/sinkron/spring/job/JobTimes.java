@@ -12,8 +12,8 @@ import org.jspecify.annotations.NullMarked;
 import org.springframework.scheduling.support.CronExpression;
 
 /**
- * The schedule of one {@code @Scheduled} annotation. A <i>tick</i> is a scheduled time of the job. Both functions take
- * the current time, and all times are in milliseconds since 1970.
+ * The schedule of one {@code @Scheduled} annotation. A <i>tick</i> is a scheduled time of the job. The functions
+ * {@code tick} and {@code plan} take the current time, and all times are in milliseconds since 1970.
  *
  * @param tick returns the tick that a call at the given time belongs to
  * @param plan returns when the job is next expected to run
@@ -32,7 +32,7 @@ public record JobTimes(LongUnaryOperator tick, LongFunction<JobPlan> plan, Strin
                 now -> now - now % millis, now -> new JobPlan(now - now % millis + millis, millis), scheduler);
     }
 
-    /** Returns the latest tick of several schedules; the time itself if there is no schedule. */
+    /** Returns the latest of the schedules' current ticks, or {@code nowMillis} if there is no schedule. */
     public static long tickOf(List<JobTimes> schedules, long nowMillis) {
         return schedules.stream()
                 .mapToLong(times -> times.tick.applyAsLong(nowMillis))

@@ -8,9 +8,9 @@ import org.jspecify.annotations.NullMarked;
 import reactor.core.publisher.Mono;
 
 /**
- * Counts the users of a lock, and releases it after the last one. A subscription and a transaction within it are
- * separate users, because a cancel ends the subscription immediately, while the transaction may still be committing.
- * The count starts at one, for the code that creates this object. Thread-safe.
+ * Counts the users of a lock, and releases the lock when the last one leaves. A subscription and a transaction within
+ * it are separate users, because a cancel ends the subscription immediately, while the transaction may still be
+ * committing. The count starts at one, for the code that creates this object. Thread-safe.
  */
 @NullMarked
 final class Hold {

@@ -15,9 +15,9 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.FluxSink;
 
 /**
- * One subscription to the result of a {@code RunOnce} method. The code that locks, retries and reports a job blocks, so
- * the subscription runs it on a dedicated thread, which a cancel interrupts. In each attempt, that thread calls the
- * method and waits for its result.
+ * One subscription to the result of a {@code RunOnce} method. Locking, retrying and reporting a job are done by
+ * blocking code, so the subscription runs that code on a dedicated thread, which a cancel interrupts. In each attempt,
+ * that thread calls the method and waits for its result.
  */
 @NullMarked
 public final class JobSubscription {
@@ -77,7 +77,10 @@ public final class JobSubscription {
         }
     }
 
-    /** Returns the owner of the job's lock. A reactive method within the job that locks the same name shares it. */
+    /**
+     * Returns the owner of the job's lock. A reactive method within the job uses the same owner if it requests the same
+     * lock.
+     */
     public String owner() {
         return owner;
     }
@@ -92,7 +95,7 @@ public final class JobSubscription {
         return sink.isCancelled();
     }
 
-    /** Returns the subscriber's observation. */
+    /** Returns the Micrometer observation in the subscriber's context, or null if there is none. */
     public @Nullable Observation parent() {
         return sink.contextView().getOrDefault(Results.OBSERVATION, null);
     }
@@ -128,7 +131,7 @@ public final class JobSubscription {
         } catch (InterruptedException interrupted) {
             throw sink.isCancelled() ? cancelled() : interrupted;
         } finally {
-            // Wait until nothing uses the lock, because after a cancel a transaction may still be ending.
+            // Wait until the lock is unused or lost, because after a cancel a transaction may still be ending.
             Waits.join(call.leave().thenCompose(none -> idle));
             takeCancel();
         }

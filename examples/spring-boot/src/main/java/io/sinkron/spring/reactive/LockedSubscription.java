@@ -59,7 +59,8 @@ public final class LockedSubscription {
     }
 
     /**
-     * Returns the result of a locked method. Nothing happens before a subscription.
+     * Returns the reactive result for the caller of a locked method. The lock is requested, and the method called, only
+     * when that result is subscribed to.
      *
      * @param waits creates the observation of a wait for the lock
      */

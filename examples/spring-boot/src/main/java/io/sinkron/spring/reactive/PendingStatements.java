@@ -9,10 +9,11 @@ import reactor.core.publisher.Mono;
 /**
  * Keeps a rollback from overtaking a statement of its own transaction.
  *
- * <p>Spring sends the rollback from the thread that cancels. Meanwhile, the connection's event loop may be sending the
- * method's next statement. If that one arrives second, the database auto-commits it, possibly after the lock has been
- * released. A round trip before the rollback prevents this, because the event loop reads the answer only after it has
- * sent the statement. R2DBC is called by reflection, because this module doesn't depend on it.
+ * <p>When a locked, transactional method is cancelled, Spring sends the rollback from the cancelling thread. Meanwhile,
+ * the connection's event loop may be sending the method's next statement. If that statement arrives after the rollback,
+ * the database auto-commits it, possibly after the lock has been released. A round trip before the rollback prevents
+ * this, because the event loop reads the answer only after it has sent the statement. R2DBC is called by reflection,
+ * because this module doesn't depend on it.
  */
 @NullMarked
 final class PendingStatements {

@@ -16,8 +16,8 @@ import reactor.util.context.ContextView;
 /**
  * Tracks the locks and caches that one reactive transaction uses. It checks the locks before the commit. Cache writes
  * take effect immediately, so at the transaction's end it <i>corrects</i> the caches, for example by evicting the
- * values of a rollback. Only then does it release the locks, so that their next holder finds no outdated entry.
- * Thread-safe.
+ * values that a rolled-back transaction has cached. Only then does it release the locks, so that their next holder
+ * finds no outdated entry. Thread-safe.
  */
 @NullMarked
 public final class ReactiveTransaction {
@@ -42,12 +42,13 @@ public final class ReactiveTransaction {
     private boolean hasEnded;
     private boolean isRolledBack;
 
-    /** A cache that the transaction has written. Its futures never fail. */
+    /** Tracks and corrects the transaction's writes to one cache. The futures that its methods return never fail. */
     public interface Participant {
         /**
          * Notes that the values cached so far must be evicted, because some of the transaction's work is undone.
          *
-         * @param keepsLoads whether the transaction is read-only, so that it has loaded only committed data
+         * @param keepsLoads whether loaded values may stay cached; true for a read-only transaction, which loads only
+         *     committed data
          */
         void dropValues(boolean keepsLoads);
 
@@ -111,7 +112,8 @@ public final class ReactiveTransaction {
     }
 
     /**
-     * Whether this transaction, which is about to end, is rolling back while it holds a lock and may have been writing.
+     * Whether this is a read-write transaction that holds a lock and is rolling back without having attempted a commit.
+     * Call it only when the transaction is about to end.
      */
     synchronized boolean rollsBackUnderLock() {
         return !hasReachedCommit && !isReadOnly && !kept.isEmpty();
