@@ -55,8 +55,8 @@ public interface Connection {
     int version();
 
     /**
-     * {@return whether the handshake has failed because the member's cluster has another name} Valid from
-     * {@link Listener#closed} on. A client that finds only such members stops.
+     * {@return whether the handshake has failed because the member's cluster has another name} Valid once
+     * {@link Listener#closed} has been called. A client that finds only such members stops.
      */
     default boolean isOfAnotherCluster() {
         return false;

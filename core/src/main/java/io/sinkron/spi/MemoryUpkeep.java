@@ -7,7 +7,8 @@ import org.jspecify.annotations.NullMarked;
 /**
  * One step of the maintenance that keeps main memory, the cache's shared store, within its size limits: see
  * {@link MemoryStore#upkeep}. The store evicts nothing by itself. It keeps each cache's entries in the order in which
- * they were stored or last spared, and reports the oldest. The cluster then removes them like any other key. Immutable.
+ * they were stored or last reported as in use ({@code spared}), and reports the oldest. The cluster then removes them
+ * like any other key. Immutable.
  *
  * <p>The store's <em>fence</em> is the epoch below which it refuses operations, and its <em>floor</em> is the version
  * that it reports for absent keys. A <em>dead</em> key is a tombstone whose only purpose is to make the store reject
@@ -31,7 +32,7 @@ import org.jspecify.annotations.NullMarked;
 public record MemoryUpkeep(
         long epoch, long horizon, List<Bytes> spared, String cache, boolean onlyLoaded, int limit, boolean keepsDead) {
     /**
-     * Makes an immutable copy.
+     * Creates a step with an immutable copy of {@code spared}.
      *
      * @param epoch the epoch of the active view
      * @param horizon the version up to which dead keys are forgotten; 0 for none
@@ -39,7 +40,7 @@ public record MemoryUpkeep(
      * @param cache the name of the cache whose oldest entries are wanted
      * @param onlyLoaded whether to report only entries that a loader produced
      * @param limit how many entries are wanted
-     * @param keepsDead whether dead keys stay for their usual time
+     * @param keepsDead whether dead keys are kept for their usual retention time, even if the horizon has reached them
      */
     public MemoryUpkeep {
         spared = List.copyOf(spared);

@@ -33,7 +33,7 @@ public record MemoryUsage(
     public static final MemoryUsage UNKNOWN = new MemoryUsage(List.of(), Dead.NONE, List.of(), 0, Long.MAX_VALUE);
 
     /**
-     * Makes immutable copies.
+     * Creates a usage report with immutable copies of the lists.
      *
      * @param caches the caches that have entries or a descriptor
      * @param dead the tombstones that a horizon would remove
@@ -41,7 +41,7 @@ public record MemoryUsage(
      * @param usedBytes the size of everything in the store
      * @param maxBytes the size at which the store refuses data; 0 if it has no such limit
      * @param expired the parts of {@code caches} that have expired
-     * @param waiting the keys that wait for a horizon
+     * @param waiting the version range of the keys that the store must keep until a horizon reaches them
      */
     public MemoryUsage {
         caches = List.copyOf(caches);
@@ -71,7 +71,7 @@ public record MemoryUsage(
      * @param highestVersion no such key has a higher version; 0 if there is none
      */
     public record Waiting(long lowestVersion, long highestVersion) {
-        /** No key waits. */
+        /** Indicates that no key is waiting for a horizon. */
         public static final Waiting NONE = new Waiting(0, 0);
     }
 

@@ -23,7 +23,7 @@ public record VersionTicket(long epoch, long series, long number, long step) {
     public static final VersionTicket NONE = new VersionTicket(0, 0, 0, 0);
 
     /**
-     * Checks the parts.
+     * Creates a ticket, and validates its components.
      *
      * @param epoch 0 or more
      * @param series any number

@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 
-/** Reads the small files that operators write. Errors name the file, the line and the cause, never the content. */
+/** Reads the small files that operators write. Error messages never include a file's content. */
 @NullMarked
 public final class TextFile {
     private TextFile() {}

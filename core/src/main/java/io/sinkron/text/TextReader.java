@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the lines of a text in UTF-8, UTF-16 or UTF-32, with or without a byte order mark. LF or CRLF ends a line, and
- * the last line may lack its end. Other encodings can't be detected: such a text is read as UTF-8, and a line that
+ * the last line needs no terminator. Other encodings can't be detected: such a text is read as UTF-8, and a line that
  * isn't valid UTF-8 is refused. A line is returned as soon as it has arrived. Not thread-safe.
  */
 @NullMarked
@@ -51,7 +51,9 @@ public final class TextReader {
         }
     }
 
-    /** Returns a whole text without its byte order mark. Line ends stay as they are. */
+    /**
+     * Decodes a whole text in its detected encoding, and drops a leading byte order mark. Line ends stay as they are.
+     */
     public static String decode(byte[] bytes) throws BadLineException {
         ByteBuffer input = ByteBuffer.wrap(bytes);
         Charset found = charsetOf(Arrays.copyOf(bytes, Math.min(WIDEST_UNIT, bytes.length)));
@@ -95,7 +97,7 @@ public final class TextReader {
         return line.isEmpty() ? null : line.substring(0, line.length() - (line.endsWith("\r") ? 1 : 0));
     }
 
-    /** Returns exactly the bytes before the next line feed, or null at the end. */
+    /** Returns the next line's raw bytes, without its LF but with any CR, or null at the end of the input. */
     public byte @Nullable [] nextBytes() throws IOException {
         byte[] line = until(LINE_FEED);
         return line != null && line[line.length - 1] == '\n' ? Arrays.copyOf(line, line.length - 1) : line;

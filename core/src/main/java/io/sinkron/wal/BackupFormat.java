@@ -20,9 +20,9 @@ import java.util.zip.CheckedInputStream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Writes and reads a backup, which is a snapshot encoded as one stream of bytes. Numbers have 8 bytes, lengths and
- * checksums have 4, and all are big-endian. Neither writing nor reading holds more than one piece of the state in
- * memory.
+ * Writes and reads a backup, which is a snapshot encoded as one stream of bytes. The {@code length} fields and
+ * checksums have 4 bytes, the other numbers have 8, and all are big-endian. Neither writing nor reading holds more than
+ * one piece of the state in memory.
  *
  * <pre>
  *   backup = "SINKBAK1", index, term, stamp, clock gap, size of the state,

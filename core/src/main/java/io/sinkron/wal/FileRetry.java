@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Opens, renames and deletes files, and retries while the operating system refuses for a reason that may pass. This is
- * safe, because a refused attempt changes nothing. Thread-safe.
+ * Opens, renames and deletes files, and retries while the operating system refuses for a reason that may be temporary.
+ * This is safe, because a refused attempt changes nothing. Thread-safe.
  *
  * <p>Any system refuses to open a file while the process has too many open files. The JDK doesn't report the error's
  * number, and the text depends on the locale. Opening is therefore retried after every plain
@@ -41,7 +41,7 @@ public final class FileRetry {
     /** An instance that never retries. */
     static final FileRetry NONE = new FileRetry(Duration.ZERO, IS_WINDOWS);
 
-    /** Not named after this class, because users of earlier releases configure the logger by this name. */
+    /** The logger's name differs from this class's name, because existing logging configurations refer to it. */
     private static final Log LOG = Log.of("io.sinkron.wal.FileDisk$OpenRetry");
 
     private static final long FIRST_PAUSE_MILLIS = 5;

@@ -22,15 +22,15 @@ public enum ClientStream {
     CONTROL,
 
     /**
-     * Commands, short requests, and their answers. Sharing this stream keeps a cancellation behind the receive that it
-     * cancels, and the loss of a lock behind its grant.
+     * Commands, short requests, and their answers. Sharing this stream ensures that a cancellation arrives after the
+     * receive that it cancels, and that a lock's loss is reported after its grant.
      */
     CALLS,
 
-    /** The calls of caches, with their values, and the notices for listeners. */
+    /** Cache requests and their answers, and change notifications for cache listeners. */
     CACHES,
 
-    /** Sends to queues, delivered queue messages, long answers, and events. */
+    /** Sends to queues, delivered queue messages, long answers, events, and the member's goodbye. */
     BULK;
 
     /** Returns the stream of a message. */

@@ -16,7 +16,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public record Detour(NodeId from, long incarnation, NodeId to, Message message) implements Message {
-    /** Rejects a message that must travel directly. */
+    /** Throws {@link IllegalArgumentException} if the message must not be forwarded: see {@link #carries}. */
     public Detour {
         if (!carries(message)) {
             throw new IllegalArgumentException(

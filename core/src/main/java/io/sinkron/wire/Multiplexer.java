@@ -26,7 +26,7 @@ public final class Multiplexer {
     /** The overhead that is counted for each frame, in addition to the bytes of its message or piece. */
     public static final int FRAME_BYTES = 10;
 
-    /** The heap that a waiting message or piece takes beside its bytes. */
+    /** The estimated heap overhead of each buffered message or piece, in addition to its content. */
     public static final int QUEUED_BYTES = 64;
 
     private static final int MAX_PIECE_BYTES = 32 << 10;
@@ -50,8 +50,8 @@ public final class Multiplexer {
     private int waiting;
 
     /**
-     * The {@link Stream#served} of the stream that sent last. A stream that was idle is advanced to this value, so that
-     * it can't save up a share of the link.
+     * The {@link Stream#served} of the stream that sent last, as it was before that send. A stream that was idle is
+     * advanced to this value, so that it can't save up a share of the link.
      */
     private long served;
 
@@ -91,10 +91,10 @@ public final class Multiplexer {
     }
 
     /**
-     * Creates an end that has sent and received nothing.
+     * Creates the multiplexer for one end of a new connection.
      *
      * @param version the connection's {@link ClientVersion}
-     * @param maxMessageBytes the longest message that pieces may form
+     * @param maxMessageBytes the maximum size of a message that is reassembled from received pieces
      */
     public Multiplexer(int version, long maxMessageBytes) {
         this.isShared = version >= ClientVersion.V2;
@@ -203,7 +203,7 @@ public final class Multiplexer {
         }
     }
 
-    /** Counts a whole message that has arrived. */
+    /** Counts the bytes of a message that has arrived in a single frame, so that they will be acknowledged. */
     public void message(int length) {
         received += FRAME_BYTES + length;
     }

@@ -18,7 +18,7 @@ final class SendWindow {
     private static final int FIRST_BYTES = 2 * MIN_BYTES;
     private static final int MAX_BYTES = 8 << 20;
 
-    /** How long bytes may wait in the buffers of the network. */
+    /** The queueing delay in the network's buffers that the allowed round trip includes. */
     private static final long DELAY_NANOS = Duration.ofMillis(100).toNanos();
 
     /**
@@ -54,8 +54,8 @@ final class SendWindow {
     private long activeNanos;
 
     /**
-     * The bytes that were sent at the time {@code nanos}. {@code end} is the total sent on the connection, including
-     * these.
+     * A group of frames that were all sent at the time {@code nanos}. {@code end} is the total number of bytes sent on
+     * the connection, up to and including this group.
      */
     private static final class Burst {
         final long nanos;

@@ -41,14 +41,17 @@ final class HandlerThreads {
     private final @Nullable ThreadFactory factory;
     private final Deque<Task> tasks = new ArrayDeque<>();
 
-    /** One future for each idle thread, which waits on it. The newest is woken first, so surplus threads time out. */
+    /**
+     * The futures on which the idle threads wait, one for each. The thread that became idle last is woken first, so
+     * surplus threads time out.
+     */
     private final Deque<CompletableFuture<Void>> idle = new ArrayDeque<>();
 
     private boolean isThreadComing;
     private boolean isClosed;
 
     /**
-     * @param name the name that a thread has while it runs no task
+     * @param name the name of the pool's threads between tasks; not applied to threads from the factory
      * @param factory the application's thread factory; null to use the node's daemon threads
      */
     HandlerThreads(Platform platform, String name, @Nullable ThreadFactory factory) {
@@ -57,7 +60,7 @@ final class HandlerThreads {
         this.factory = factory;
     }
 
-    /** Lets a thread run the task soon. Never blocks. */
+    /** Queues the task for a pool thread. The task is refused if no thread can be started. Never blocks. */
     void execute(Task task) {
         synchronized (this) {
             tasks.add(task);
@@ -101,7 +104,8 @@ final class HandlerThreads {
 
     /**
      * The body of a new thread of the node. If the application has a thread factory, this thread only starts a worker
-     * from that factory and then ends. The factory is called here because it is application code, which may block.
+     * from that factory and then ends, or runs the tasks itself if the factory fails. The factory is called here
+     * because it is application code, which may block.
      */
     private void begin() {
         if (factory == null) {

@@ -7,8 +7,8 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * A message that a subscription has received, with its deadlines on this node's clock. Its visibility timeout and its
- * time to live are measured from when the receive or extension was sent, so they expire here before they expire in the
- * queue's store. Thread-safe.
+ * remaining time to live are measured from when the receive request was sent, so they expire here before they expire in
+ * the queue's store. An extension restarts the visibility timeout from when that request was sent. Thread-safe.
  *
  * <p>A <em>suspect</em> is a message that may have crashed an earlier consumer. A <em>lost</em> delivery is one that
  * ended without an ack or a reported failure.
@@ -21,7 +21,7 @@ final class HeldMessage<T> {
      */
     static final Duration VISIBILITY = Duration.ofSeconds(60);
 
-    /** How long a message may wait for a handler. */
+    /** How long a received message may wait for a free handler before it is returned to the queue. */
     static final long HOLD_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /**
@@ -72,7 +72,7 @@ final class HeldMessage<T> {
         return untilNanos;
     }
 
-    /** Notes a successful extension that was sent at this time. */
+    /** Restarts the visibility timeout after a successful extension, whose request was sent at {@code sentNanos}. */
     void extendedFrom(long sentNanos) {
         untilNanos = sentNanos + SAFE_NANOS;
     }

@@ -50,7 +50,10 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class LatestSend {
-    /** How long the line outlives the message's delay, for calls that are under way and consumers that lag. */
+    /**
+     * How much longer the line (the cache entry) lives than the message's delay. The margin covers calls that are still
+     * in progress, and messages that are due but not yet consumed.
+     */
     private static final long LINGER_MILLIS = 10_000;
 
     private static final long NO_TICKET = 0;
@@ -95,8 +98,8 @@ final class LatestSend {
     }
 
     /**
-     * @param message the message to send. Its group is the key, and its delay is the time for which it waits for a
-     *     later call to replace it
+     * @param message the message to send. Its group is the {@code sendLatest} key, and its delay gives later calls time
+     *     to replace it
      */
     LatestSend(Calls calls, String queue, NewMessage message, Operation<String> call) {
         this.calls = calls;
@@ -140,7 +143,7 @@ final class LatestSend {
                 List.of(message), Optional.of(QueueOp.Remember.BY_NONCE), Sends.nonce(calls), kind, ticket));
     }
 
-    /** Returns the stored message in the answer of an enqueue, or throws its refusal. */
+    /** Returns this message's item in the answer to an enqueue. Throws if the answer is a refusal. */
     QueueAnswer.Enqueued.Item itemOf(Answer answer) {
         return Sends.stored(answer, List.of(message)).get(0);
     }

@@ -24,8 +24,8 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class LatestSends {
     /**
-     * How long the emulation is used after the store has refused the operation. The store is then tried again, because
-     * the queues may have moved to another one.
+     * How long the emulation is used after the store has refused the operation. After that, the operation is tried
+     * again, because the queues may have moved to a store that supports it.
      */
     private static final long REFUSED_NANOS = Duration.ofSeconds(10).toNanos();
 
@@ -41,8 +41,8 @@ final class LatestSends {
     /**
      * Starts a send, and returns its operation, which ends with the message's id.
      *
-     * @param message the message to send. Its group is the key, and its delay is the time for which it waits for a
-     *     later call to replace it
+     * @param message the message to send. Its group is the {@code sendLatest} key, and its delay gives later calls time
+     *     to replace it
      */
     Operation<String> send(String queue, NewMessage message, Duration timeout) {
         Operation<String> call = calls.<String>begin(timeout).about(CallSubject.send(queue));
@@ -55,7 +55,8 @@ final class LatestSends {
     }
 
     /**
-     * Handles the answer to the single write, and falls back to the emulation if the operation is unsupported.
+     * Handles the result of {@link LatestSend#asVersion}, and falls back to the emulation if the operation is
+     * unsupported.
      *
      * @param hasLevel whether the cluster had the required feature level before the call. If it did, an "unsupported"
      *     answer must come from the queue's store

@@ -9,9 +9,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Counts the sends that are open when a node begins to stop, and that the cluster doesn't confirm. Without this count,
- * a program that closes its node and doesn't wait for its sends wouldn't learn that their messages may be lost.
- * Thread-safe.
+ * Counts the sends that are open (still in progress) when a node begins to stop, and that the cluster doesn't confirm.
+ * Without this count, a program that closes its node and doesn't wait for its sends wouldn't learn that their messages
+ * may be lost. Thread-safe.
  */
 @NullMarked
 public final class OpenSends {

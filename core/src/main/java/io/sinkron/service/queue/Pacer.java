@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class Pacer {
     /**
-     * The longest time span whose permits are granted together in one turn; a turn always has at least one permit.
-     * Batching keeps the number of lock commands low at a high rate. This is also the longest that permits stay valid,
-     * apart from the allowance for {@link #roundTripNanos}.
+     * One turn grants at most the permits that the rate earns in this time, but always at least one. Batching keeps the
+     * number of lock commands low at a high rate. This is also the longest that permits stay valid, apart from the
+     * allowance for {@link #roundTripNanos}.
      */
     private static final long BATCH_MILLIS = 100;
 
@@ -48,15 +48,15 @@ final class Pacer {
     private final long validNanos;
 
     /**
-     * A turn that this consumer still holds or waits for, and gives up at its next receive or when it ends; null if
-     * there is none.
+     * A turn that this consumer still holds or waits for, or null if there is none. The next {@link #reserve} or
+     * {@link #close} gives it up.
      */
     private final AtomicReference<@Nullable Turn> leftOver = new AtomicReference<>();
 
     private int permits;
     private long permitsUntilNanos;
 
-    /** When the last turn was granted, and how many of its permits were spent. */
+    /** When the last turn was granted. {@link #spent} counts the permits used since then. */
     private long grantedNanos;
 
     private int spent;
@@ -116,7 +116,7 @@ final class Pacer {
 
     /**
      * Waits until a message is ready. Members of release 0.3.0 don't support watching, so at their feature level the
-     * consumer receives a message and returns it. Another consumer may overtake that message meanwhile.
+     * consumer receives a message and returns it to the queue. Meanwhile, another consumer may receive a later message.
      */
     private CompletableFuture<Reservation.Result> watch(Reservation whole, KeptSession session, Duration wait) {
         int max = calls.port().status().level() >= NeededLevel.WATCH.level() ? 0 : 1;
@@ -198,8 +198,8 @@ final class Pacer {
     }
 
     /**
-     * Spends permits on the received messages. If the permits don't suffice or have expired, marks the messages to be
-     * returned.
+     * Spends permits on the received messages. If the permits don't suffice or have expired, marks the messages for
+     * return to the queue. In that case, or if no message was received, the remaining permits are discarded.
      */
     private Reservation.Result spend(Reservation.Result got) {
         int count = got.deliveries().size();

@@ -10,7 +10,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class PrefetchWindow {
-    /** The most bytes of messages that wait for busy handlers. */
+    /** The maximum total size of the prefetched messages. */
     static final long MAX_BYTES = 4 << 20;
 
     private static final long TARGET_NANOS = HeldMessage.HOLD_NANOS / 2;
@@ -21,12 +21,12 @@ final class PrefetchWindow {
     /** A new sample has a weight of 1/8 in a moving average. */
     private static final int SAMPLE_PART = 8;
 
-    /** How much the window may grow per handled message, so that one fast message doesn't open it fully. */
+    /** How much {@link #earned} grows per handled message, so that one fast run doesn't open the window fully. */
     private static final int GROWTH = 8;
 
     private final int prefetch;
 
-    /** Moving averages; 0 before the first sample. */
+    /** The moving average of the time that a handler takes per message; 0 before the first sample. */
     private long handlerNanos;
 
     private long messageBytes;
@@ -76,7 +76,7 @@ final class PrefetchWindow {
         return handlerNanos != 0 && waiting * handlerNanos <= roundTripNanos / 2;
     }
 
-    /** Returns the window's size for this many handlers that make progress. */
+    /** Returns how many messages may be prefetched, given the number of handlers that aren't stuck in a slow run. */
     int size(int handlers) {
         if (earned == 0) {
             return 0;

@@ -23,7 +23,7 @@ final class Sends {
         return Bytes.wrap(nonce);
     }
 
-    /** Returns the items of an enqueue's answer, or throws its refusal. */
+    /** Returns the result for each message from the answer to an enqueue. Throws if the answer is a refusal. */
     static List<QueueAnswer.Enqueued.Item> stored(Answer answer, List<NewMessage> messages) {
         if (answer instanceof QueueAnswer.QueueFull full && isTooLarge(messages, full)) {
             throw Refusals.exception(new QueueAnswer.QueueFull(full.maxLength(), full.maxBytes(), true));

@@ -44,7 +44,9 @@ final class Settlements {
     private int openCount;
     private long openBytes;
 
-    /** @param onProgress called when deliveries are settled or given up */
+    /**
+     * @param onProgress called after deliveries have been settled, or the attempt to settle them has failed for good
+     */
     Settlements(Platform platform, Queues queues, String queue, ConsumerOptions options, Runnable onProgress) {
         this.platform = platform;
         this.queues = queues;
@@ -53,7 +55,7 @@ final class Settlements {
         this.onProgress = onProgress;
     }
 
-    /** Whether every delivery that was passed to this object has been settled or given up. */
+    /** Whether every delivery that was passed to this object has been settled, or has failed to settle for good. */
     synchronized boolean isIdle() {
         return openCount == 0;
     }
@@ -137,8 +139,8 @@ final class Settlements {
     }
 
     /**
-     * Tracks a handler's own call of ack, retry or reject, and repeats the call if it fails, unless the call was
-     * refused as invalid.
+     * Tracks a handler's own call of ack, retry or reject, and repeats the call if it fails, unless the message has
+     * been settled meanwhile. A call that is refused as invalid is not repeated, and the delivery counts as failed.
      */
     void follow(HeldMessage<?> message, ReceivedMessage.Settlement call) {
         List<HeldMessage<?>> one = List.of(message);

@@ -22,7 +22,8 @@ final class TicketOrder {
     /**
      * Returns the ticket for a new call, once the key's earlier calls have theirs.
      *
-     * @param drawn must not fail; it completes with the owner's ticket, or with {@link VersionTicket#NONE}
+     * @param drawn completes with the ticket that the owner has issued for this call, or with
+     *     {@link VersionTicket#NONE} if the call got none; it must not fail
      */
     @SuppressWarnings("FutureReturnValueIgnored") // the removal can't fail
     CompletableFuture<VersionTicket> next(String queue, String group, CompletableFuture<VersionTicket> drawn) {

@@ -44,7 +44,10 @@ import org.jspecify.annotations.Nullable;
  * own. Calls may be added on any thread.
  */
 final class BucketQueue<K> {
-    /** The most calls in this queue. A bucket has one queue for blocking calls, and one for asynchronous calls. */
+    /**
+     * The maximum number of calls in this queue. A bucket has one queue for blocking calls, and one for asynchronous
+     * calls.
+     */
     static final int MAX_CALLS = 65_536;
 
     /**
@@ -207,7 +210,8 @@ final class BucketQueue<K> {
     }
 
     /**
-     * Returns the batch whose bucket was written, among those that the repeated runs of a write's function have made.
+     * Returns the batch whose result was stored. A write's function may run several times, with a new batch each time.
+     * Throws {@link IndeterminateException} if no batch matches the stored value.
      */
     private static Batch madeBy(List<Batch> runs, Optional<CacheEntry<byte[]>> written) {
         byte[] bucket = written.map(CacheEntry::value).orElse(null);
@@ -250,7 +254,10 @@ final class BucketQueue<K> {
         return millis == Batch.FOR_EVER ? millis : Math.min(2 * millis + RESERVE_MILLIS, CacheConfig.MAX_TTL_MILLIS);
     }
 
-    /** Whether an entry with this time to live keeps a bucket long enough, and not much longer. */
+    /**
+     * Whether the time to live {@code millis} is at least what the bucket needs, and at most that time with
+     * {@link #withReserve} applied twice.
+     */
     private static boolean suits(long millis, long neededMillis) {
         return millis >= neededMillis && millis <= withReserve(withReserve(neededMillis));
     }

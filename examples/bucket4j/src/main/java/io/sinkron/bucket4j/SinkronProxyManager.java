@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * request timeout passes while it waits for its next read or write of the cache. At most 65,536 blocked and as many
  * asynchronous calls may wait for one bucket.
  *
- * <p>Buckets are changed on the node's threads, also if the node or the cache has an executor. The node's executor runs
+ * <p>Buckets are changed on the node's threads, even if the node or the cache has an executor. The node's executor runs
  * only the continuations of asynchronous calls. A result is delivered only when that executor has a free thread, so its
  * own tasks should make blocking calls instead of waiting for asynchronous ones.
  *
@@ -82,7 +82,8 @@ public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedPro
      * Returns a builder for a proxy manager that keeps its buckets in the given cache.
      *
      * @param <K> the keys of the buckets
-     * @param cache a cache for the buckets alone, without a loader or a writer; its durability applies to them
+     * @param cache a cache that holds only buckets and has no loader or writer; the buckets are stored with its
+     *     durability setting
      * @return a builder with all options of Bucket4j
      */
     public static <K> Builder<K> builderFor(CoherentCache<K, byte[]> cache) {

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class TaggedMeters {
-    /** The maximum number of queues with meters of their own. All further queues share one set of meters. */
+    /** The maximum number of queues with meters of their own. All further queues share one set of gauges. */
     private static final int MAX_QUEUES = 100;
 
     private static final String OTHER_QUEUES = "(others)";

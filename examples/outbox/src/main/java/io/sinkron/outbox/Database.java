@@ -16,8 +16,7 @@ import org.jspecify.annotations.NullMarked;
  * holds no lock in the database.
  *
  * @param timeoutSeconds the time after which the database cancels a query or update, except in H2; 0 keeps the
- *     connection's own timeouts. A connection that doesn't answer at all is abandoned after one and a half times as
- *     long
+ *     connection's own timeouts. Otherwise, the connection's network timeout is also set, to 1.5 times this value
  */
 @NullMarked
 record Database(DataSource source, int timeoutSeconds) {
