@@ -71,7 +71,7 @@ final class Forwarder {
     /** The last queue that this pass has visited; empty between passes. */
     private String cursor = "";
 
-    /** Whether this pass has left rows that the next one can send without waiting. */
+    /** Whether this pass may have left unsent rows, which the next pass should send without a pause. */
     private boolean hasLeftRows;
 
     private long pollNanos;

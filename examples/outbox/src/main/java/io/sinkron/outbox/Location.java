@@ -57,8 +57,8 @@ record Location(String url, String server, String table, String description) {
 
     /**
      * Whether both locations refer to the same table. Besides {@code table}, either the URL or the server must match.
-     * The URLs may differ because a server can have several. The servers may differ because a proxy can pass a query to
-     * a read replica.
+     * The URLs may differ because one server can be reached through several URLs. The servers may differ because a
+     * proxy can pass a query to a read replica.
      */
     boolean isSameOutbox(@Nullable Location other) {
         return other != null && table.equals(other.table) && (url.equals(other.url) || server.equals(other.server));

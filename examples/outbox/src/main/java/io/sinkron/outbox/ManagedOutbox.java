@@ -35,8 +35,8 @@ public final class ManagedOutbox {
 
     /**
      * Samples the inserts through one JDBC URL, for the check that a relay reads their table. The check must be
-     * repeated because a connection's schema can change, but each one costs a round trip. So the sample consists of the
-     * 1st, 2nd, 4th, 8th insert and so on, plus one insert every ten seconds.
+     * repeated because a connection's schema can change, but each check costs a round trip. So the sample consists of
+     * the 1st, 2nd, 4th, 8th insert and so on, plus one insert every ten seconds.
      */
     private static final class Sampler {
         private final Timer nextCheck = new Timer();
@@ -76,7 +76,7 @@ public final class ManagedOutbox {
      *
      * @param node a member or a client
      * @param retention how long sent and expired rows are kept
-     * @param allowSingleNode whether the relay may take over the lease from a cluster's relay even if its node runs
+     * @param allowSingleNode whether the relay competes for the lease like a cluster's relay, even if {@code node} runs
      *     alone and keeps its queues in memory; see {@link OutboxRelay}
      * @return the relay
      */

@@ -80,9 +80,9 @@ public final class Outbox {
     /**
      * Adds a message, which is sent if the transaction commits. The call doesn't need the cluster.
      *
-     * <p>It can't detect a connection that you never commit. In particular, {@code dataSource.getConnection()} doesn't
-     * return the connection of a transaction that a framework manages. With an ORM, flush before this call, so that your
-     * rows are locked when the message gets its place in the order.
+     * <p>If you never commit the connection, the message is not sent, and no error is reported. In particular,
+     * {@code dataSource.getConnection()} doesn't return the connection of a transaction that a framework manages. With
+     * an ORM, flush before this call, so that your rows are locked when the message gets its place in the order.
      *
      * @param <T> the type of the content
      * @param transaction the connection on which you change your data, and which you commit afterwards
@@ -177,7 +177,7 @@ public final class Outbox {
      * retried message arrives out of order.
      *
      * @param database the database
-     * @return the number of messages that wait again
+     * @return the number of failed messages that were reset to waiting
      * @throws SQLException if the statement fails, or takes more than 20 seconds in a database other than H2
      */
     public static long retryFailed(DataSource database) throws SQLException {

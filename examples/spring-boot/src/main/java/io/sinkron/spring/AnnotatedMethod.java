@@ -67,8 +67,9 @@ record AnnotatedMethod<A extends Annotation>(
     }
 
     /**
-     * Checks that a proxy can call the method, and then runs the reader. An {@link IllegalArgumentException} from
-     * either step becomes an {@link IllegalStateException} that names the annotation and the method.
+     * Checks that a proxy can call the method, and then returns the result of {@code reader}. An
+     * {@link IllegalArgumentException} from either step becomes an {@link IllegalStateException} that names the
+     * annotation and the method.
      */
     <R> R read(Supplier<R> reader) {
         try {

@@ -144,7 +144,7 @@ final class CacheSettings {
         return nearest;
     }
 
-    /** Returns the names of the caches that exist from the start. */
+    /** Returns the cache names that the properties mention. These caches are created with the cache manager. */
     Set<String> names() {
         return names;
     }

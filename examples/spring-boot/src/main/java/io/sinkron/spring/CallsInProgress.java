@@ -19,7 +19,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 final class CallsInProgress {
-    /** The tick of each call, by the name of its job. */
+    /** The ticks of the calls in progress, by job name. */
     private final Map<String, List<Long>> ticks = new HashMap<>();
 
     /** Registers a call and returns true, unless the job already has too many calls in progress. */
@@ -27,8 +27,9 @@ final class CallsInProgress {
         List<Long> calls = ticks.computeIfAbsent(job.name(), first -> new ArrayList<>());
         long earlier = calls.stream().filter(other -> other < tick).distinct().count();
         // A blocking job's call is refused once calls for this many earlier ticks are in progress. The limit imitates
-        // Spring's thread pool scheduler, which runs one call per schedule at a time. A job with a schedule other than
-        // cron gets one more, because the pool makes up for missed fixed-rate calls, but skips missed cron times.
+        // Spring's thread pool scheduler, which runs one call per schedule at a time. The limit is one higher if the
+        // job has a schedule other than cron, because the pool makes up for missed fixed-rate calls, but skips missed
+        // cron times.
         int room = job.schedules().size() + (job.cronScheduler().isPresent() ? 0 : 1);
         boolean isBusy =
                 job.kind().isReactive() ? !calls.isEmpty() : !job.schedules().isEmpty() && earlier >= room;

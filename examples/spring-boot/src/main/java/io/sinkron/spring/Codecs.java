@@ -44,7 +44,7 @@ public interface Codecs {
      * Returns a codec between JSON and a generic type.
      *
      * @param <T> the type
-     * @param type such as {@code new ParameterizedTypeReference<List<Order>>() {}}
+     * @param type a reference to the type, such as {@code new ParameterizedTypeReference<List<Order>>() {}}
      * @return the codec
      */
     default <T> Codec<T> json(ParameterizedTypeReference<T> type) {

@@ -23,7 +23,8 @@ import org.jspecify.annotations.NullMarked;
  * <p>A send is a series of <i>steps</i>, each of which is an attempt or a wait. The committing thread runs the steps in
  * {@link #runFor}, which keeps the send in that thread's trace. If the send takes too long, it continues in the
  * background. There, later sends to the same queue can join its <i>batch</i>, so that the backlog of an outage needs
- * few round trips. Only {@link #giveUp} and {@link #takeAlong} may be called concurrently.
+ * few round trips. Only one thread at a time may run the steps, but other threads may call {@link #giveUp} and
+ * {@link #takeAlong} meanwhile.
  */
 @NullMarked
 final class CommittedSend {
@@ -77,8 +78,8 @@ final class CommittedSend {
     }
 
     /**
-     * Adds a later send to the same queue to this send's batch. Returns false if either send has begun, or if the batch
-     * is full.
+     * Adds {@code later}, which must be for the same queue, to this send's batch. Returns false if either send has
+     * begun, or if the batch is full.
      */
     synchronized boolean takeAlong(CommittedSend later) {
         return !hasBegun

@@ -61,8 +61,8 @@ public final class CurrentLock {
     }
 
     /**
-     * Runs a method with this lock as the current one. Fails if the lock has been lost when the method returns, unless
-     * the method has committed a transaction.
+     * Runs a method with {@code handle} as the current lock. Fails if the lock has been lost when the method returns,
+     * unless the method has committed a transaction.
      */
     static @Nullable Object proceed(MethodInvocation call, LockHandle handle, String owner) throws Throwable {
         CurrentLock current = new CurrentLock(handle, owner, INNERMOST.get());
@@ -104,7 +104,10 @@ public final class CurrentLock {
         return INNERMOST.get() != null;
     }
 
-    /** Refuses a commit on this thread if one of its locks is lost. */
+    /**
+     * Prevents a commit by throwing if one of this thread's current locks is lost. Otherwise, records the commit so
+     * that {@link #proceed} skips its final check.
+     */
     static void beforeCommit() {
         for (CurrentLock lock = INNERMOST.get(); lock != null; lock = lock.outer) {
             LostLocks.check(lock.handle);

@@ -29,10 +29,12 @@ import org.springframework.scheduling.annotation.Async;
 import org.springframework.util.Assert;
 import org.springframework.util.ReflectionUtils;
 
-/** A {@link QueueListener} method with its bean. */
+/** Subscribes one {@link QueueListener} method of a bean to its queue, and calls the method for each message. */
 @NullMarked
 final class ListenerMethod {
-    /** How many causes of a failure are compared with {@link QueueListener#noRetryFor}. */
+    /**
+     * The maximum number of exceptions in a chain of causes that are compared with {@link QueueListener#noRetryFor}.
+     */
     private static final int MAX_CAUSES = 16;
 
     private static final Pattern RATE = Pattern.compile("(\\d+) ?/ ?(\\d*)(ms|s|m|h|d)");
@@ -242,8 +244,8 @@ final class ListenerMethod {
         }
 
         /**
-         * Whether a failure matches {@link QueueListener#noRetryFor}. The failure of an interrupted handler never does,
-         * because that handler was stopped or has timed out, whatever exception it throws.
+         * Whether a failure matches {@link QueueListener#noRetryFor}. Returns false if the thread is interrupted or the
+         * causes include an {@link InterruptedException}, because the failure is then due to a stop or a timeout.
          */
         private boolean isFinal(Throwable failure) {
             List<Class<? extends Throwable>> types = List.of(source.annotation().noRetryFor());

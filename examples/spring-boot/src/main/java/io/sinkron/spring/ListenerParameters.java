@@ -39,7 +39,7 @@ final class ListenerParameters {
     private final List<Function<Delivery<?>, @Nullable Object>> arguments = new ArrayList<>();
     private final Type valueType;
 
-    /** @throws IllegalArgumentException if the parameters are wrong */
+    /** @throws IllegalArgumentException if the method's parameters aren't valid for a listener */
     ListenerParameters(Method method, Class<?> beanClass, Function<String, String> resolver) {
         List<Type> contents = new ArrayList<>();
         // Spring's AnnotatedMethod also finds the parameter annotations that are declared in the method's interfaces.
@@ -138,7 +138,8 @@ final class ListenerParameters {
 
     /**
      * @throws io.sinkron.CodecException if the value doesn't decode
-     * @throws IllegalArgumentException if a header is missing or wrong
+     * @throws IllegalArgumentException if a required header is missing, or a header can't be converted to its
+     *     parameter's type
      */
     @Nullable
     Object[] of(Delivery<?> delivery) {

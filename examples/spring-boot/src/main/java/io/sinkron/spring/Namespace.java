@@ -11,7 +11,7 @@ import org.springframework.util.Assert;
  * A prefix that separates the names of one service's caches and jobs from those of other services. A colon follows the
  * prefix, and a namespace can't contain one, so the names of two namespaces never collide.
  *
- * @param name empty for an application without a namespace
+ * @param name the prefix without the colon; empty for an application without a namespace
  */
 @NullMarked
 record Namespace(String name) {

@@ -11,9 +11,9 @@ import org.springframework.boot.availability.ReadinessState;
 
 /**
  * Makes Spring Boot's liveness and readiness probes reflect the node. If {@code decidesReadiness} is set, the
- * application isn't ready while a service that it needs is unavailable. Liveness fails only if the node has stopped. An
- * outage doesn't affect liveness, because restarting the application wouldn't help a cluster that has lost its
- * majority.
+ * application isn't ready while a service that it needs is unavailable. The node makes the liveness probe fail only
+ * once it has stopped. An outage doesn't affect liveness, because restarting the application wouldn't help a cluster
+ * that has lost its majority.
  */
 @NullMarked
 final class NodeAvailability extends ApplicationAvailabilityBean {

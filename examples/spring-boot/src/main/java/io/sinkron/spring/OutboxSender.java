@@ -32,9 +32,9 @@ import org.jspecify.annotations.NullMarked;
  *   <li>A JPA entity callback can send, but its message may be out of order with those of concurrent transactions.
  *       Inject this bean into an entity listener with {@code @Lazy}.
  *   <li>If your data source chooses a database or schema for each tenant, the starter's relay sees only the default
- *       one. Call {@code Outbox.startRelay} for each of the others. The sender checks a sample of its commits, about one
- *       in ten seconds for each JDBC URL, and warns if no relay of this process reads their table. It doesn't warn if
- *       {@code sinkron.outbox.relay-enabled} is false.
+ *       one. Call {@code Outbox.startRelay} for each of the others. The sender checks a sample of its commits, about
+ *       one every ten seconds for each JDBC URL, and warns if no relay of this process reads their table. It doesn't
+ *       warn if {@code sinkron.outbox.relay-enabled} is false.
  * </ul>
  */
 @NullMarked

@@ -29,7 +29,7 @@ public final class PostponeException extends RuntimeException {
     /**
      * Creates the exception, without a stack trace.
      *
-     * @param delay zero to 30 days
+     * @param delay how long the message stays hidden, from zero to 30 days
      */
     public PostponeException(Duration delay) {
         super("The message is postponed by " + delay, null, false, false);

@@ -24,7 +24,10 @@ final class Property {
         }
     }
 
-    /** Returns the exception for an invalid property. It doesn't add the value, which may contain a password. */
+    /**
+     * Returns the exception for an invalid property. This method doesn't add the property's value to the message,
+     * because the value may contain a password.
+     */
     static IllegalStateException wrong(String name, String remedy) {
         return new IllegalStateException("Property sinkron." + name + ": " + remedy);
     }

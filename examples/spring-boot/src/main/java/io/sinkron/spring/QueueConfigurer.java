@@ -49,8 +49,8 @@ final class QueueConfigurer {
     static void configure(Sinkron node, String queue, SinkronProperties.QueueOptions set, boolean isRequired) {
         String at = "queues." + queue;
         Property.set(at, new QueueConfigurer(at, set).settings, settings -> {
-            // Check the access rights locally, so that a missing right fails the startup. If the cluster is
-            // unavailable, the member would refuse the settings only after the application has started.
+            // Check the access rights locally, so that a missing right fails the startup. Without this check, settings
+            // that are applied in the background could be refused after the application has started.
             Rights.ifAny(node.rights())
                     .flatMap(rights ->
                             rights.denyUse(queue).or(() -> settings.deadLetter().flatMap(rights::denySend)))

@@ -20,17 +20,18 @@ import org.springframework.messaging.handler.annotation.Headers;
  * public void ship(Order order) { … }
  * </pre>
  *
- * <p>The method has one parameter: the value, or its {@link Delivery}. A {@code String} is read as UTF-8,
- * {@code byte[]} and {@link Bytes} as they are, and other types by {@link Codecs#json(Type)}. Further parameters have
- * Spring's {@link Header} or {@link Headers}, as in {@code ship(Order order, @Header("tenant") long tenant)}. The
- * message is acknowledged when the method returns, after its transaction. If it throws, the message is delivered again.
- * A {@link PostponeException} postpones the message without counting a failure.
+ * <p>Exactly one parameter receives the message, either as its value or as a {@link Delivery}. A {@code String} is read
+ * as UTF-8, {@code byte[]} and {@link Bytes} as they are, and other types by {@link Codecs#json(Type)}. Further
+ * parameters have Spring's {@link Header} or {@link Headers}, as in
+ * {@code ship(Order order, @Header("tenant") long tenant)}. The message is acknowledged when the method returns, after
+ * its transaction. If it throws, the message is delivered again. A {@link PostponeException} postpones the message
+ * without counting a failure.
  *
  * <p>The method may also return a {@code CompletableFuture}, a {@code Mono}, a {@code Flux} or a Kotlin {@code Flow},
  * or be a suspending function. The handler's thread then waits for the result, and the message is acknowledged when
- * that has completed. Values are dropped, and an error counts as a thrown exception. The {@link #handlerTimeout} and
- * the {@link #closeTimeout} cancel the result. Kotlin needs kotlinx-coroutines-reactor and kotlin-reflect. A method
- * with {@code @Async} or another result fails the application's start.
+ * that has completed. The result's values are ignored, and an error counts as a thrown exception. The
+ * {@link #handlerTimeout} and the {@link #closeTimeout} cancel the result. Kotlin needs kotlinx-coroutines-reactor and
+ * kotlin-reflect. A method with {@code @Async} or another result fails the application's start.
  *
  * <p>Spring's {@code Message<Order>} may be used in place of the value, and a {@code MessageHeaders} parameter gets all
  * headers. In both, Spring sets {@code id} and {@code timestamp} anew for each delivery; {@link Header} reads a
@@ -73,13 +74,13 @@ public @interface QueueListener {
     /** {@return how many messages this instance handles at a time} */
     String concurrency() default "";
 
-    /** {@return the most messages that wait in this instance for a handler} */
+    /** {@return the maximum number of messages that wait in this instance for a free handler} */
     String prefetch() default "";
 
     /**
      * Limits how fast the method is called, in total across all instances that set a rate for the queue.
      *
-     * @return messages and their period, such as {@code 20/s} or {@code 500/10m}
+     * @return the number of messages per period, such as {@code 20/s} or {@code 500/10m}
      * @see ConsumerOptions#rate(int, java.time.Duration)
      */
     String rate() default "";
@@ -93,6 +94,6 @@ public @interface QueueListener {
     /** {@return how long the method may run before it is interrupted and the attempt counts as failed} */
     String handlerTimeout() default "";
 
-    /** {@return how long a shutdown waits for the method before it interrupts it} */
+    /** {@return how long a running call of the method may continue at shutdown before it is interrupted} */
     String closeTimeout() default "";
 }

@@ -23,8 +23,8 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.util.ClassUtils;
 
 /**
- * A lock of the {@link SinkronLockRegistry}. The holding thread can unlock it through any instance with the same name.
- * Thread-safe.
+ * A lock of the {@link SinkronLockRegistry}. The holding thread can unlock it through any {@code RegistryLock} with the
+ * same node and name. Thread-safe.
  */
 @NullMarked
 record RegistryLock(LockService locks, String name) implements Lock, InvocationHandler {

@@ -36,9 +36,9 @@ import org.springframework.scheduling.annotation.Scheduled;
  *
  * <p>The method may return a {@code Mono}, a {@code Flux} or a Kotlin {@code Flow}, or be a suspending function without
  * a result. Each subscription is then a call, which waits for the lock and for the result on a thread of its own.
- * Values are dropped. While an instance has a call in progress, its further calls of that job are skipped. A cancel
- * counts as an interrupt. At the shutdown Spring cancels a reactive {@code cron} or {@code fixedRate} job without
- * waiting for it, so its tick is finished only if {@link #untilDone} is set. The lock is in
+ * Emitted values are ignored. While an instance has a call in progress, its further calls of that job are skipped. A
+ * cancel counts as an interrupt. At the shutdown Spring cancels a reactive {@code cron} or {@code fixedRate} job
+ * without waiting for it, so its tick is finished only if {@link #untilDone} is set. The lock is in
  * {@link ReactiveCurrentLock}, and transactions within the job keep and check it as they do for {@link WithLock}.
  *
  * @see LockOperations#runOnce(String, long, Consumer)
@@ -52,7 +52,8 @@ public @interface RunOnce {
     /**
      * Names the job and its lock.
      *
-     * @return a name, a placeholder or a <code>#{…}</code> expression; by default the names of the class and the method, which a refactoring changes
+     * @return a name, a placeholder or a <code>#{…}</code> expression; by default the fully qualified class name, a dot
+     *     and the method name, so renaming either also renames the job
      */
     String value() default "";
 

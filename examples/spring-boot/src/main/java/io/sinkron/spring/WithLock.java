@@ -21,8 +21,8 @@ import org.jspecify.annotations.NullMarked;
  * </pre>
  *
  * <ul>
- * <li>The lock is taken before the method's transaction begins, and released after it has ended. Within a caller's
- *     transaction it is held until the transaction ends.
+ * <li>The lock is taken before the method's transaction begins, and released after it has ended. If a blocking method
+ *     runs within its caller's transaction, the lock is held until that transaction ends.
  * <li>If the lock is lost, the call fails with {@link NotHolderException}, and its transaction rolls back. The lock is
  *     checked after the flush, directly before the commit; only a fencing token covers the commit itself.
  * <li>A method that returns a {@link CompletionStage} holds the lock until the stage completes. Its caller's thread
@@ -55,8 +55,8 @@ import org.jspecify.annotations.NullMarked;
  *     emitted value and at the completion.
  * <li>The starter doesn't see a {@code TransactionalOperator} or a blocking transaction within the method. These neither
  *     keep nor check the lock. A step of a {@code Mono} or {@code Flux} that ignores a cancel continues without the lock.
- * <li>Blocking and reactive methods are different owners, so one waits for the other even if it is called within it.
- *     Calls for different locks are different owners too, except within one transaction. A deadlock between them
+ * <li>Blocking and reactive methods are different owners, so they can't re-enter each other's locks, even in a nested
+ *     call. Calls for different locks are different owners too, except within one transaction. A deadlock between them
  *     therefore ends with {@link LockTimeoutException} after {@link #maxWait}.
  * </ul>
  *
@@ -70,9 +70,10 @@ import org.jspecify.annotations.NullMarked;
 public @interface WithLock {
     /**
      * Names the lock: a plain name such as {@code orders}, or a SpEL expression such as {@code 'account/' + #p0}. An
-     * expression has the arguments as {@code #p0} and, if compiled with {@code -parameters}, by name, and beans as
-     * {@code @name}. Placeholders and <code>#{…}</code> are resolved first, and only once. A call fails with
-     * {@link IllegalArgumentException} if its name would contain an object that has no {@code toString()}.
+     * expression can refer to beans as {@code @name}, and to arguments as {@code #p0}, {@code #p1} and so on. If the
+     * class is compiled with {@code -parameters}, parameter names work too. Placeholders and <code>#{…}</code> are
+     * resolved first, and only once. A call fails with {@link IllegalArgumentException} if the lock's name would
+     * contain an object that doesn't override {@code toString()}.
      *
      * @return the name or the expression
      */
