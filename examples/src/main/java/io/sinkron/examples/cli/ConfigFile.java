@@ -102,8 +102,9 @@ final class ConfigFile {
     private static String unescaped(String value) {
         return ESCAPE.matcher(value).replaceAll(escape -> {
             String what = escape.group(1);
+            boolean isOneCharacter = what.codePointCount(0, what.length()) == 1;
             return Matcher.quoteReplacement(
-                    what.length() == 1 ? what : Character.toString(Integer.parseInt(what.substring(1), 16)));
+                    isOneCharacter ? what : Character.toString(Integer.parseInt(what.substring(1), 16)));
         });
     }
 }

@@ -45,6 +45,11 @@ class ConfigFileTest {
     }
 
     @Test
+    void aCharacterOutsideTheBasicPlaneCanBeEscaped() throws IOException {
+        assertEquals(Map.of("data-dir", "a😀"), read("data-dir=a\\😀"));
+    }
+
+    @Test
     void quotesAndEscapesKeepSpacesAndComments() throws IOException {
         assertEquals(
                 Map.of("a", " x # y ", "b", "x ", "c", "", "d", "x\\", "e", "'x'"),
