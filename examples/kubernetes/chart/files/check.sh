@@ -6,9 +6,11 @@ refuse() {
   exit 1
 }
 
+# The hook also runs before the members exist: under Argo CD, and when an installed chart gains this dependency. DNS
+# remembers a missing name for a while, so look for the headless Service, and not for a name that clients will need.
+[[ $IS_INSTALLED == true ]] || getent hosts "$NAME" >/dev/null || exit 0
+
 if ! status=$(sinkron cluster status); then
-  # The hook also runs before the members exist: under Argo CD, and when an installed chart gains this dependency.
-  [[ $IS_INSTALLED == true ]] || getent hosts "$NAME-http" >/dev/null || exit 0
   refuse "The cluster does not answer, so its members are unknown. See 'Change a cluster that is down' in the manual."
 fi
 echo "$status"
