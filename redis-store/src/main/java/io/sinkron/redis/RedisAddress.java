@@ -251,8 +251,8 @@ final class RedisAddress {
 
     private RedisURI build(RedisURI.Builder builder, String name, String secret, Duration timeout) {
         if (!secret.isEmpty()) {
-            // Avoid withPassword, with which Lettuce 7 logs in on the JVM's common pool. There the login would wait for
-            // the application's tasks, and "Connection closed prematurely" could hide the reason for a refusal.
+            // Don't use withPassword, because Lettuce 7 would then authenticate on the JVM's common pool, behind the
+            // application's tasks. It could also report a wrong password as "Connection closed prematurely".
             String username = name.isEmpty() ? null : name;
             builder.withAuthentication(new StaticCredentialsProvider(username, secret.toCharArray()));
         }

@@ -11,7 +11,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Computes, from one measurement of main memory, how much must be evicted and how much more may be written. Immutable.
+ * Computes how much must be evicted from the caches' shared store (<em>main memory</em>), and how much more may be
+ * written to it, from one measurement of its usage. Immutable.
  *
  * <p>Values that loaders have produced can be evicted, and have two thresholds, given here as fractions of the store's
  * capacity. Both thresholds fall as the store fills up with data of other kinds.
