@@ -27,8 +27,8 @@ image:
 resources:
   requests: {cpu: 250m, memory: 768Mi}
   limits: {memory: 768Mi}
-# The CPU limit of the backups and of the check before an upgrade, which must be at least 100m. The default is 500m if
-# the members have a CPU limit, and no limit otherwise.
+# The CPU limit of the backups and of the check before an upgrade, which must be at least 100m. The default is the
+# members' limit, up to 500m, or no limit if they have none.
 jobCpuLimit: ""
 
 # Each member's volume. Kubernetes refuses to change these values in place; see "Enlarge the volumes" in the manual.

@@ -87,6 +87,13 @@ default request is lowered to such a limit. Any other request above its limit is
 {{ toYaml $resources }}
 {{- end }}
 
+{{/* The members' CPU limit, kept between 100m and 500m, or nothing if they have none. Takes the values. */}}
+{{- define "sinkron.defaultJobCpuLimit" -}}
+{{- with ((.resources).limits).cpu -}}
+{{ toString . | trimSuffix "m" | mulf (toString . | hasSuffix "m" | ternary 1 1000) | int | min 500 | max 100 }}m
+{{- end -}}
+{{- end }}
+
 {{/* Continues a list with the items of a value. Takes the value and the indentation. */}}
 {{- define "sinkron.items" -}}
 {{- with first . }}{{ toYaml . | nindent (last $) }}{{ end -}}
@@ -195,7 +202,7 @@ spec:
         requests: {cpu: 100m, memory: 256Mi}
         limits:
           memory: 256Mi
-          {{- with $values.jobCpuLimit | default (empty (($values.resources).limits).cpu | ternary "" "500m") }}
+          {{- with $values.jobCpuLimit | default (include "sinkron.defaultJobCpuLimit" $values) }}
           # A quota on CPU limits admits only pods that have one.
           cpu: {{ quote . }}
           {{- end }}

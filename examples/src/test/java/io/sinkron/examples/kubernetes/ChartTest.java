@@ -285,6 +285,8 @@ class ChartTest {
     @CsvSource(delimiter = '|', textBlock = """
             members: 3                                        | ''
             resources: {limits: {cpu: 4}}                     | 500m
+            resources: {limits: {cpu: 250m}}                  | 250m
+            resources: {limits: {cpu: 0.3}}                   | 300m
             jobCpuLimit: 1                                    | 1
             resources: {limits: {cpu: 4}}, jobCpuLimit: 200m  | 200m
             """)
