@@ -26,6 +26,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LauncherOptionsTest {
     private static final String C1 = "-XX:TieredStopAtLevel=1";
     private static final String SERIAL = "-XX:+UseSerialGC";
+    private static final List<String> LESS_INLINING =
+            List.of(SERIAL, "-XX:FreqInlineSize=100", "-XX:InlineSmallCode=1000");
 
     @TempDir
     Path root;
@@ -75,9 +77,28 @@ class LauncherOptionsTest {
             throws Exception {
         script("bin/nproc", "echo " + processors);
         write("cgroup/cpu.max", quota + " 100000\n");
-        assertEquals(optimizes ? List.of(SERIAL) : List.of(SERIAL, C1), options("server"));
+        assertEquals(optimizes ? LESS_INLINING : List.of(SERIAL, C1), options("server"));
         assertEquals(optimizes, !options("-Xmx1g", "server").contains(C1));
         assertEquals(List.of(SERIAL, C1), options("lock", "show", "server"));
+    }
+
+    @Test
+    void aLargerServerKeepsTheDefaultInlining() throws Exception {
+        script("bin/nproc", "echo 3");
+        assertEquals(List.of(), options("server"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-XX:+Inline", "-XX:FreqInlineSize=200", "-zero"})
+    void theUsersInliningOrJvmIsLeftAlone(String option) throws Exception {
+        environment.put("JDK_JAVA_OPTIONS", option);
+        assertEquals(List.of(SERIAL), options("server"));
+    }
+
+    @Test
+    void aServerStartsOnAJvmWithoutTheOptimizingCompiler() throws Exception {
+        script("a jdk/bin/java", "case $* in *Inline*) echo Unrecognized >&2; exit 1 ;; esac; printf '%s\\n' \"$@\"");
+        assertEquals(List.of(SERIAL), options("server"));
     }
 
     @ParameterizedTest
