@@ -3,6 +3,7 @@ package io.sinkron.logging;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -65,6 +66,22 @@ public final class LogWriter {
             }
             keepAlive();
         }
+    }
+
+    /**
+     * Returns a future that completes when the lines queued so far are written. It completes at once if the writer
+     * isn't running or its queue is full. Limit your wait for it, because the backend may be blocked.
+     */
+    public static CompletableFuture<Boolean> flushed() {
+        CompletableFuture<Boolean> flushed = new CompletableFuture<>();
+        synchronized (LINES) {
+            if (thread != null && LINES.size() < MAX_LINES) {
+                submit(() -> flushed.complete(true), false);
+            } else {
+                flushed.complete(true);
+            }
+        }
+        return flushed;
     }
 
     /** Counts a line that could not be written. */

@@ -8,12 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Refusal;
 import io.sinkron.Sinkron;
 import io.sinkron.UnavailableException;
+import io.sinkron.logging.LogWriter;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import javax.sql.DataSource;
@@ -38,6 +40,24 @@ class H2OutboxTest extends OutboxContract {
         running.answer(new Database(database.pool, 20));
         running.stop();
         assertEquals(1, warnings.get());
+    }
+
+    @Test
+    void closingWaitsForTheLinesThatASlowBackendIsWriting() throws Exception {
+        CompletableFuture<Boolean> written = new CompletableFuture<>();
+        try (OutboxRelay relay = Outbox.startRelay(node, database.pool)) {
+            await("the relay is active", relay::isActive);
+            LogWriter.submit(written.completeOnTimeout(true, 200, TimeUnit.MILLISECONDS)::join, false);
+        }
+        assertTrue(written.isDone());
+    }
+
+    @Test
+    void closingEndsAlthoughTheBackendIsBlocked() throws Exception {
+        CompletableFuture<Boolean> unblocked = new CompletableFuture<>();
+        LogWriter.submit(unblocked.completeOnTimeout(true, 30, TimeUnit.SECONDS)::join, false);
+        Outbox.startRelay(node, database.pool).close();
+        assertTrue(unblocked.complete(true), "close() has waited for as long as the backend was blocked");
     }
 
     @Test
