@@ -42,7 +42,8 @@ final class MovingLoad {
     private final AtomicLong highestToken = new AtomicLong();
     private final Set<String> sent = new ConcurrentSkipListSet<>();
     private final Set<String> received = new ConcurrentSkipListSet<>();
-    private final Map<String, Integer> acknowledged = new ConcurrentHashMap<>();
+    private final Map<String, Integer> lastAttempts = new ConcurrentHashMap<>();
+    private final Map<String, Ack> acknowledged = new ConcurrentHashMap<>();
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean isEnding;
 
@@ -72,6 +73,9 @@ final class MovingLoad {
         run("consumer-0", () -> consume(false));
         run("consumer-1", () -> consume(false));
     }
+
+    /** A successful acknowledgement: the attempt that it settled, and when its call returned. */
+    private record Ack(int attempt, long nanos) {}
 
     private interface Work {
         void run() throws Exception;
@@ -104,6 +108,9 @@ final class MovingLoad {
         Set<String> invented = new TreeSet<>(received);
         invented.removeAll(sent);
         check(invented.isEmpty(), () -> "messages that nobody sent: " + invented);
+        acknowledged.forEach((body, ack) -> check(
+                lastAttempts.get(body) == ack.attempt(),
+                () -> body + " was delivered again, although attempt " + ack.attempt() + " was acknowledged"));
     }
 
     private void check(boolean isSo, java.util.function.Supplier<String> otherwise) {
@@ -188,6 +195,7 @@ final class MovingLoad {
     private void consume(boolean untilEmpty) throws InterruptedException {
         Duration wait = untilEmpty ? VISIBILITY.plusSeconds(1) : Duration.ofMillis(200);
         while (untilEmpty || !isEnding) {
+            long began = System.nanoTime();
             List<ClientMessage> deliveries =
                     call(node -> node.queues().clientQueues().dequeueAsync(QUEUE, 20, wait, VISIBILITY, "", options()));
             if (deliveries.isEmpty() && untilEmpty) {
@@ -196,12 +204,17 @@ final class MovingLoad {
             for (ClientMessage delivery : deliveries) {
                 String body = delivery.body().asUtf8();
                 received.add(body);
-                check(!acknowledged.containsKey(body), () -> body + " was delivered after its acknowledgement");
+                lastAttempts.merge(body, delivery.attempt(), Math::max);
+                // A slow call can outlast this batch's visibility timeout, so that the other consumer receives and
+                // acknowledges the message first. That is correct, as long as this receive began before that.
+                Ack ack = acknowledged.get(body);
+                check(ack == null || ack.nanos() - began > 0, () -> body + " was delivered after its acknowledgement");
                 int acked = call(node ->
                                 node.queues().clientQueues().ackAsync(QUEUE, List.of(delivery.receipt()), options()))
                         .count();
                 if (acked == 1) {
-                    acknowledged.merge(body, 1, Integer::sum);
+                    Ack other = acknowledged.put(body, new Ack(delivery.attempt(), System.nanoTime()));
+                    check(other == null, () -> body + " was acknowledged twice");
                 }
             }
         }
