@@ -37,7 +37,8 @@ chart lacked must therefore work when it is absent, and its default belongs in t
 
 {{/*
 The labels and annotations of an object or a pod, indented for the top level. Takes the root context, and optional lists
-of maps named labels and annotations, which are added to the common ones.
+of maps named labels and annotations, which are added to the common ones. Add a line break before you parse the result,
+or the last annotation loses its own.
 */}}
 {{- define "sinkron.metadata" -}}
 {{- $common := dict "labels" .root.Values.commonLabels "annotations" .root.Values.commonAnnotations -}}

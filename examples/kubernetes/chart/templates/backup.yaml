@@ -11,7 +11,7 @@ spec:
   schedule: {{ quote .Values.backup.schedule }}
   concurrencyPolicy: Forbid
   jobTemplate:
-    {{- with include "sinkron.metadata" (dict "root" .) | fromYaml }}
+    {{- with include "sinkron.metadata" (dict "root" .) | printf "%s\n" | fromYaml }}
     metadata: {{ toJson . }}
     {{- end }}
     spec:

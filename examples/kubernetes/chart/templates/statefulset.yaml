@@ -30,7 +30,7 @@ spec:
     matchLabels: {app: {{ $name }}}
   template:
     metadata:
-      {{- include "sinkron.metadata" $podMetadata | fromYaml | toYaml | nindent 6 }}
+      {{- include "sinkron.metadata" $podMetadata | printf "%s\n" | fromYaml | toYaml | nindent 6 }}
     spec:
       # A node that stops hands its work over first.
       terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default 45 | int }}

@@ -198,6 +198,18 @@ class ChartTest {
     }
 
     @Test
+    void anAnnotationKeepsItsFinalLineBreak() throws Exception {
+        Map<String, JsonNode> objects = render("sinkron", """
+                backup: {claim: backups}
+                commonAnnotations: {text: "one\\ntwo\\n"}
+                """);
+        objects.forEach((name, object) -> assertEquals(
+                List.of("one\ntwo\n"),
+                object.findValuesAsText("text").stream().distinct().toList(),
+                name));
+    }
+
+    @Test
     void additionsReachTheMembersAndTheMaintenancePod() throws Exception {
         Map<String, JsonNode> objects = render("sinkron", """
                 maintenance: true
