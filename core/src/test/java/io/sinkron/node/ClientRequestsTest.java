@@ -269,6 +269,33 @@ class ClientRequestsTest {
     }
 
     @Test
+    void aClientThatIsSentAwayRecallsItsReceiveAndRepeatsItAtTheNextMember() {
+        long receive = member.call(9_000, RECEIVE);
+        long id = last().id();
+        member.send(new Leave("by the test"));
+        assertEquals(List.of(new ClientMessage.Cancel(id)), member.all(ClientMessage.Cancel.class));
+
+        member.send(new Answered(id, new Refusal.Cancelled()));
+        member.reconnect();
+        member.send(new Answered(last().id(), received(1)));
+        assertEquals(received(1), member.answer(receive));
+    }
+
+    @Test
+    void aStaleReceiptLeavesTheOutcomeUnknownOnlyIfTheAckWasRepeated() {
+        Request ack = operation(new QueueOp.Ack(List.of("r")));
+        Answer stale = new QueueAnswer.Acked(0, List.of("r"));
+        long single = member.call(9_000, ack);
+        member.send(new Answered(last().id(), stale));
+        assertEquals(stale, member.answer(single));
+
+        long repeated = member.call(9_000, ack);
+        member.reconnect();
+        member.send(new Answered(last().id(), stale));
+        assertInstanceOf(Refusal.OutcomeUnknown.class, member.answer(repeated));
+    }
+
+    @Test
     void onlyAReceiveIsCancelledOnceAndEndsWithItsAnswer() {
         long stats = member.call(9_000, STATS);
         long receive = member.call(9_000, RECEIVE);

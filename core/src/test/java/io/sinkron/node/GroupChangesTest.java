@@ -244,6 +244,17 @@ class GroupChangesTest {
     }
 
     @Test
+    void aMemberThatBeginsToStopEndsItsOpenChangeAsIndeterminate() {
+        long call = group.reconfigure(other, MembershipChange.addVoter(N4, "h:4"), 60 * SECOND);
+        group.advance(SECOND);
+        group.cut(other);
+        group.stop(other, 30 * SECOND);
+        group.settle();
+        Refusal.OutcomeUnknown unknown = answer(call, Refusal.OutcomeUnknown.class);
+        assertTrue(unknown.detail().contains("check the list of members"), unknown.detail());
+    }
+
+    @Test
     void withoutALeaderAChangeEndsWithoutEffect() {
         group.cut(other);
         group.advance(5 * SECOND);

@@ -5,6 +5,7 @@ import static io.sinkron.node.ClientGroup.MILLI;
 import static io.sinkron.node.ClientGroup.SECOND;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.FindingCode;
@@ -15,6 +16,7 @@ import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.Setting;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.common.JobPlan;
+import io.sinkron.common.Rights;
 import io.sinkron.machine.client.ClientIds;
 import io.sinkron.machine.client.ClientMessage;
 import io.sinkron.machine.client.ClientMessage.Applied;
@@ -27,11 +29,13 @@ import io.sinkron.machine.client.ClientMessage.Propose;
 import io.sinkron.machine.client.ClientMessage.Returned;
 import io.sinkron.machine.client.ClientMessage.Status;
 import io.sinkron.machine.client.ClientRequest;
+import io.sinkron.machine.client.ClientRights;
 import io.sinkron.machine.cluster.ClusterCommand;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueRequest;
 import io.sinkron.machine.raft.RaftMessage;
 import io.sinkron.node.ClientGroup.Pipe;
+import io.sinkron.spi.QueueOp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -113,6 +117,28 @@ class ServedClientsTest {
                 List.of(new Applied(1, tooLow), new Applied(2, tooLow)),
                 client.received.stream().filter(Applied.class::isInstance).toList());
         assertEquals(index, old.status(member).commitIndex());
+    }
+
+    @Test
+    void aRequestBeyondTheClientsRightsIsAnsweredWithARefusalAndTheConnectionStays() {
+        Pipe limited = group.stranger(follower);
+        ClientRights rights = new ClientRights(Rights.parse(List.of("service/billing")));
+        group.members.step(follower, new Input.Arrived(limited.number, rights, 0));
+        limited.send(new Hello(ClientIds.ofService(NodeId.of("y"), "billing", 1)));
+        group.members.settle();
+        limited.received.clear();
+
+        QueueRequest purge = new QueueRequest.Operate(new QueueOp.Purge());
+        limited.send(new ClientMessage.Request(7, 30_000, 1, new ClientRequest.ToQueue("shop:orders", purge)));
+        group.members.settle();
+
+        assertEquals(1, limited.received.size());
+        ClientMessage.Answered answered = assertInstanceOf(ClientMessage.Answered.class, limited.received.get(0));
+        assertEquals(7, answered.id());
+        assertEquals(
+                Rights.FIELD,
+                assertInstanceOf(Refusal.BadRequest.class, answered.answer()).field());
+        assertTrue(limited.isOpen());
     }
 
     @Test

@@ -12,6 +12,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(30)
 class MailboxTest {
@@ -94,6 +96,29 @@ class MailboxTest {
         mailbox.deliver(null, 4_096);
         assertTrue(millis[0] < 2 * Mailbox.CROWD, millis[0] + " calls in one turn");
         assertTrue(mailbox.hasInputs());
+    }
+
+    /** Returns how many of 1,000 deferrable inputs one turn delivers, if each of them takes the given time. */
+    private static int deliveredInOneTurn(long originNanos, long nanosEach) {
+        long[] now = {originNanos};
+        int[] delivered = {0};
+        Mailbox mailbox = new Mailbox(Integer.MAX_VALUE, () -> now[0]);
+        for (int i = 0; i < 1_000; i++) {
+            mailbox.putDeferrable((node, at) -> {
+                now[0] += nanosEach;
+                delivered[0]++;
+            });
+        }
+        mailbox.deliver(null, 4_096);
+        return delivered[0];
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {-3_600_000_000_000L, 3_600_000_000_000L})
+    void aTurnTakesDeferredInputsUntilItsTimeIsUp(long originNanos) {
+        assertEquals(1_000, deliveredInOneTurn(originNanos, 1_000));
+        int slow = deliveredInOneTurn(originNanos, 1_000_000);
+        assertTrue(slow > Mailbox.CROWD && slow < 2 * Mailbox.CROWD, slow + " inputs in one turn");
     }
 
     @Test

@@ -69,6 +69,15 @@ class AdaptiveLimitTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"7, false", "8, true"})
+    void eightLateAnswersLimitABacklogBeforeThePeriodEnds(int answers, boolean isLimited) {
+        AdaptiveLimit limit = new AdaptiveLimit(CallKind.SEND, 0);
+        answer(limit, answers, 100, 500, 50);
+        int calls = limit.calls(MILLISECONDS.toNanos(5_000), 1_000, false, MILLISECONDS.toNanos(100));
+        assertEquals(isLimited, calls < Integer.MAX_VALUE);
+    }
+
+    @ParameterizedTest
     @CsvSource({"10000, 16, false", "10001, 16, true", "10001, 15, false"})
     void aBacklogIsShedAfterALongSilence(long silentMillis, int open, boolean isShed) {
         AdaptiveLimit limit = new AdaptiveLimit(CallKind.SEND, 0);

@@ -1,21 +1,29 @@
 package io.sinkron.node.group;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.View;
+import io.sinkron.common.Command;
 import io.sinkron.common.Command.CommandBody;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cluster.ClusterCommand;
 import io.sinkron.machine.cluster.ClusterMessage.LeaseRequest;
 import io.sinkron.machine.cluster.FeatureLevelKeeper;
 import io.sinkron.machine.cluster.LeaseOptions;
 import io.sinkron.machine.cluster.ViewKeeper;
 import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.machine.lock.LockMessage.KeepAlive;
 import io.sinkron.node.state.ReplicatedState;
+import io.sinkron.node.state.StateSink;
+import io.sinkron.spi.LogEntry;
+import io.sinkron.wire.CommandWire;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** The leader's tasks and their times. */
@@ -78,6 +86,25 @@ class LeaderDutiesTest {
 
     private static Member member(String id) {
         return new Member(NodeId.of(id), 1, 1);
+    }
+
+    @Test
+    void onlyTheKeepaliveOfAMarkedSessionWaitsForTheLog() {
+        NodeId a = NodeId.of("a");
+        ReplicatedState state = new ReplicatedState();
+        state.raiseLevel(FeatureLevel.HIGHEST);
+        for (CommandBody body : List.of(
+                new LockCommand.OpenSession("marked", TTL_MILLIS, "", a),
+                new ClusterCommand.AgeSessions(1, 0, 300),
+                new LockCommand.OpenSession("later", TTL_MILLIS, "", a))) {
+            long index = state.appliedIndex() + 1;
+            Command command = new Command(new Command.CommandId(a, 1, index), index, body);
+            LogEntry entry = new LogEntry(index, 1, 1, LogEntry.Kind.COMMAND, CommandWire.encode(command));
+            state.apply(entry, Optional.of(command), StateSink.NOBODY);
+        }
+        duties.observe(true, TERM, START, state, START);
+        assertTrue(duties.holds(a, new KeepAlive(1, "marked"), START));
+        assertFalse(duties.holds(a, new KeepAlive(2, "later"), START));
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.common.Command;
 import io.sinkron.common.Command.CommandBody;
@@ -82,6 +83,25 @@ class SessionConfirmationsTest {
         assertEquals(NOW + 3_000_000_000L, confirmations.deadline(NOW + 9_000_000_000L));
         apply(3, marks);
         assertEquals(List.of(), dueAt(3_000));
+    }
+
+    @Test
+    void aSessionThatIsSilentInThisTermIsExemptFromMarksForHalfOfItsTimeToLive() {
+        apply(2, new AgeSessions(2, 0, 300));
+        apply(2, new LockCommand.OpenSession("brief", 2_000, "", N1));
+        apply(2, new LockCommand.OpenSession("longer", 2_002, "", N1));
+        LogEntry firstOfTerm = new LogEntry(state.appliedIndex() + 1, 3, 1, LogEntry.Kind.NOOP, Bytes.EMPTY);
+        state.apply(firstOfTerm, Optional.empty(), StateSink.NOBODY);
+        lead(3);
+
+        assertEquals(List.of(ConfirmSessions.exempting(List.of("brief", "longer"))), exemptionsAt(0));
+        assertEquals(List.of(ConfirmSessions.exempting(List.of("longer"))), exemptionsAt(1_000));
+    }
+
+    private List<CommandBody> exemptionsAt(long millis) {
+        return dueAt(millis).stream()
+                .filter(command -> command instanceof ConfirmSessions confirm && confirm.isExemption())
+                .toList();
     }
 
     @Test

@@ -65,6 +65,16 @@ class ReplicationLagTest {
     }
 
     @Test
+    void aMemberThatReturnsFromAnAbsenceIsBackAsSoonAsItHasCaughtUp() {
+        follow(2, 1, 1);
+        hearNothing(60);
+        follow(12, 1, 0);
+        assertTrue(lag.isLagging());
+        follow(1, 1, 1_000);
+        assertFalse(lag.isLagging());
+    }
+
+    @Test
     void aSilenceOfTwoSecondsIsAlreadyAGap() {
         follow(9, 1, 0);
         now += Duration.ofSeconds(2).toNanos() - TICK_NANOS;

@@ -3,6 +3,8 @@ package io.sinkron.service.cache;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import ch.qos.logback.classic.Level;
+import io.sinkron.TestLog;
 import io.sinkron.cache.CacheEvent;
 import io.sinkron.cache.CacheEvent.ChangeKind;
 import io.sinkron.cache.CacheEvent.Changed;
@@ -121,6 +123,27 @@ class ListenerQueueTest {
         runAll();
         assertEquals(List.of(change(1), new Missed<String>(1)), heard);
         assertEquals(1, queue.missed());
+    }
+
+    @Test
+    void theFailuresOfTheKeyCodecAndOfTheListenerAreLoggedWithTheirCauses() {
+        ListenerQueue<String> failing = new ListenerQueue<>(
+                event -> {
+                    throw new IllegalStateException("the listener fails");
+                },
+                Runnable::run);
+        try (TestLog log = new TestLog(ListenerQueue.class.getName(), Level.WARN)) {
+            failing.offer(() -> change(1));
+            queue.offer(() -> {
+                throw new IllegalStateException("the codec fails");
+            });
+            runAll();
+            assertEquals(
+                    List.of("the listener fails", "the codec fails"),
+                    log.events("A cache listener").stream()
+                            .map(line -> line.getThrowableProxy().getMessage())
+                            .toList());
+        }
     }
 
     @Test

@@ -293,6 +293,23 @@ class ConsumerLoopTest {
     }
 
     @Test
+    void prefetchedMessagesGoBackWhenTheyHaveWaitedATenthOfASecondForTheHandler() {
+        queue.subscribe(this::hang, USUAL.concurrency(1));
+        queue.send("quick");
+        node.pass(1_000);
+        queue.send("quick");
+        node.pass(1_000);
+        send(3);
+        long sent = node.millis();
+        node.pass(1_000);
+        assertEquals(List.of("quick/1", "quick/1", "m0/1"), begun);
+        assertAbout(sent + 100, node.times(Nack.class).get(0));
+        assertEquals(
+                List.of("m1", "m2"),
+                queue.receive(3, Duration.ZERO).stream().map(Delivery::value).toList());
+    }
+
+    @Test
     void aSuspectWaitsFiftyMillisecondsForRunningHandlersAndComesAlone() {
         receiveBesideAHandler(delivery("suspect", 0, true), delivery("next", 0, false));
         assertEquals(50.0, (double) (last(Extend.class) - last(Dequeue.class)), 2);
@@ -507,6 +524,15 @@ class ConsumerLoopTest {
         consumer.close();
 
         assertEquals(500, node.calls(Acquire.class).get(0).terms().leastMillis());
+    }
+
+    @Test
+    void aQuickHandlerGetsSeveralPermitsInEachTurn() {
+        send(100);
+        queue.subscribe(this::note, USUAL.concurrency(1).prefetch(0).rate(10_000, ofSeconds(1)));
+        node.until(() -> begun.size() == 100);
+        int turns = node.calls(Acquire.class).size();
+        assertTrue(turns <= 60, turns + " turns");
     }
 
     @Test

@@ -45,6 +45,22 @@ class JobReportsTest {
     }
 
     @Test
+    void aRepeatedReportKeepsTheTimeAtWhichItsPlanWasMade() {
+        node.answer(LockCommand.ReportJob.class, InterceptedNode.UNAVAILABLE);
+        long tickMillis = node.platform.wallMillis() + 100;
+        schedule("invoices", Duration.ofMillis(100));
+        node.pass(10_000);
+
+        List<LockCommand.ReportJob> reports = node.calls(LockCommand.ReportJob.class);
+        List<Long> planned = reports.stream()
+                .filter(report -> report.plan().nextMillis() > tickMillis)
+                .map(LockCommand.ReportJob::plannedMillis)
+                .toList();
+        assertTrue(planned.size() > 2, reports::toString);
+        planned.forEach(millis -> InterceptedNode.assertAbout(tickMillis, millis));
+    }
+
+    @Test
     void theReadsOfTenJobsAreSpreadOverFiveSeconds() {
         for (int i = 0; i < 10; i++) {
             schedule("job-" + i, Duration.ofHours(1));
