@@ -127,20 +127,6 @@ class CacheCallsTest {
     // Opening and generations
 
     @Test
-    void aBulkReadOfKeysThatAreKnownToBeAbsentMakesNoCall() {
-        CoherentCache<String, String> cache = open();
-        cache.put("present", "v");
-        List<String> keys = List.of("a", "b");
-        cache.getAll(keys);
-        int calls = node.calls(CacheRequest.class).size();
-        long misses = cache.statistics().misses();
-
-        cache.getAll(keys);
-        assertEquals(calls, node.calls(CacheRequest.class).size());
-        assertEquals(misses + 2, cache.statistics().misses());
-    }
-
-    @Test
     void aFoundingWhoseAnswerIsLostDoesNotFailTheOpening() {
         node.loseAnswers(Update.class).once();
         open().put("k", "v");
@@ -492,6 +478,20 @@ class CacheCallsTest {
     }
 
     // Reading
+
+    @Test
+    void aBulkReadOfKeysThatAreKnownToBeAbsentMakesNoCall() {
+        CoherentCache<String, String> cache = open();
+        cache.put("present", "v");
+        List<String> keys = List.of("a", "b");
+        cache.getAll(keys);
+        int calls = node.calls(CacheRequest.class).size();
+        long misses = cache.statistics().misses();
+
+        cache.getAll(keys);
+        assertEquals(calls, node.calls(CacheRequest.class).size());
+        assertEquals(misses + 2, cache.statistics().misses());
+    }
 
     @Test
     void anIdleEntryIsRenewedByOneWriteAtATime() {
