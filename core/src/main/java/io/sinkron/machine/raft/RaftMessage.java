@@ -112,6 +112,11 @@ public sealed interface RaftMessage extends Message {
         public VoteResponse(long term, boolean granted, long identity, long clusterMillis) {
             this(term, granted, identity, clusterMillis, 0);
         }
+
+        /** Returns the same answer with another cluster time. */
+        VoteResponse at(TimeEstimate time) {
+            return new VoteResponse(term, granted, identity, time.millis(), promiseLeftNanos, time.ageMillis());
+        }
     }
 
     /**

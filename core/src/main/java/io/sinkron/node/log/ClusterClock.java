@@ -33,9 +33,13 @@ public final class ClusterClock {
     private boolean isConfirmed;
     private long confirmedNanos;
 
+    /** When this node last began to lead, or else when it started. */
+    private long leadershipNanos;
+
     public ClusterClock(long lastStampMillis, long now) {
         this.baseNanos = now;
         this.baseMillis = lastStampMillis;
+        this.leadershipNanos = now;
     }
 
     /**
@@ -55,8 +59,7 @@ public final class ClusterClock {
     /** Takes the estimate of this node before it got a new number. */
     public void heard(TimeEstimate time, long now) {
         heard(time.millis(), now);
-        isConfirmed = time.ageMillis() < TimeEstimate.UNCONFIRMED;
-        confirmedNanos = now - time.ageMillis() * NANOS_PER_MILLI;
+        ageIs(time.ageMillis(), now);
     }
 
     /**
@@ -64,7 +67,7 @@ public final class ClusterClock {
      * is ignored, and so is one to a question from before this node's leadership.
      */
     public void answered(long millis, long askedNanos, long now) {
-        if (isConfirmed && askedNanos - confirmedNanos < 0) {
+        if (askedNanos - leadershipNanos < 0 || (isConfirmed && askedNanos - confirmedNanos < 0)) {
             return;
         }
         if (now - askedNanos <= MOST_CONFIRMING_NANOS) {
@@ -80,19 +83,25 @@ public final class ClusterClock {
     }
 
     /**
-     * Begins a leadership of this node.
+     * Begins a leadership of this node. Winning an election doesn't make an estimate fresher, because the winner may
+     * have been paused and replaced since the votes were cast. Only its answer to its own request for a lease does.
      *
      * @param lastStampMillis the stamp of the last entry in its log
      * @param voters the freshest estimate of its voters
      * @param wallMillis the time that a majority of the voters' wall clocks has reached; 0 if unknown
      */
     public void leaderStarted(long lastStampMillis, TimeEstimate voters, long wallMillis, long now) {
-        long known = known(now).orFresher(voters).millis();
-        long millis = known > 0 ? known : Math.max(estimate(now), wallMillis);
+        TimeEstimate known = known(now).orFresher(voters);
+        long millis = known.millis() > 0 ? known.millis() : Math.max(estimate(now), wallMillis);
         continueFrom(Math.max(lastStampMillis, millis), MOST_LEADER_PAUSE_MILLIS, now);
         hasHeard = true;
-        isConfirmed = true;
-        confirmedNanos = now;
+        ageIs(known.millis() > 0 ? known.ageMillis() : 0, now);
+        leadershipNanos = now;
+    }
+
+    private void ageIs(long ageMillis, long now) {
+        isConfirmed = ageMillis < TimeEstimate.UNCONFIRMED;
+        confirmedNanos = now - ageMillis * NANOS_PER_MILLI;
     }
 
     private void continueFrom(long millis, long mostPauseMillis, long now) {

@@ -43,11 +43,11 @@ class SlowDiskTest {
             outbox.hold(RaftScenario.id(1), FounderMessages.appendAccepted(1, round, 3, 3), 7);
         }
         outbox.hold(RaftScenario.id(1), FounderMessages.appendAccepted(1, 1_000, 9, 9), 8);
-        outbox.release(7);
+        outbox.release(7, TimeEstimate.NONE);
         List<Outgoing> freed = outbox.take();
         assertEquals(1, freed.size());
         assertEquals(5, ((AppendAccepted) freed.get(0).message()).durableIndex());
-        outbox.release(8);
+        outbox.release(8, TimeEstimate.NONE);
         assertEquals(1, outbox.take().size());
     }
 }

@@ -65,4 +65,14 @@ class VotersTimeTest {
         s.elect(1);
         assertEquals(5_000, s.raft(1).votersTime(s.now(1)).millis());
     }
+
+    @Test
+    void a_vote_that_waited_for_the_disk_reports_the_time_at_which_it_is_sent() {
+        RaftScenario s = RaftScenario.used(3).lapse().holdStorage(2);
+        s.raft(2).clusterTimeIs(new TimeEstimate(5_000, 100));
+        s.receive(2, 1, FounderMessages.voteRequest(2, 9, 1));
+        s.raft(2).clusterTimeIs(new TimeEstimate(5_900, 1_000));
+        s.releaseStorage(2);
+        assertEquals(new VoteResponse(2, true, Server.FOUNDER, 5_900, 0, 1_000), s.take(2, 1, VoteResponse.class));
+    }
 }

@@ -95,6 +95,41 @@ class ClusterClockTest {
     }
 
     @Test
+    void aLeaderThatNobodyFollowedDoesNotPassOnTheDriftOfItsClock() {
+        ClusterClock paused = new ClusterClock(0, 0);
+        paused.answered(10_000, 0, 0);
+        paused.leaderStarted(10_000, TimeEstimate.NONE, 0, 11 * SECOND);
+        ClusterClock next = new ClusterClock(0, 0);
+        next.answered(19_000, 9 * SECOND, 9 * SECOND);
+        next.leaderStarted(19_000, paused.known(11 * SECOND), 0, 10 * SECOND);
+        assertEquals(20_000, next.estimate(10 * SECOND));
+    }
+
+    @Test
+    void aNewLeadersTimeKeepsItsAgeUntilTheLeaderAnswersItself() {
+        ClusterClock clock = new ClusterClock(0, 0);
+        clock.leaderStarted(5_000, new TimeEstimate(9_000, 700), 0, SECOND);
+        assertEquals(new TimeEstimate(10_000, 1_700), clock.known(2 * SECOND));
+        clock.answered(10_000, 2 * SECOND, 2 * SECOND);
+        assertEquals(new TimeEstimate(10_000, 0), clock.known(2 * SECOND));
+    }
+
+    @Test
+    void aNewLeaderIgnoresAnEarlierLeadersAnswerThatIsFresherThanItsTime() {
+        ClusterClock clock = new ClusterClock(0, 0);
+        clock.leaderStarted(0, new TimeEstimate(90_000, 1_500), 0, 2 * SECOND);
+        clock.answered(10_000, SECOND, 3 * SECOND);
+        assertEquals(91_000, clock.estimate(3 * SECOND));
+    }
+
+    @Test
+    void aTimeTakenFromTheWallClocksIsFresh() {
+        ClusterClock clock = new ClusterClock(5_000, 0);
+        clock.leaderStarted(5_000, TimeEstimate.NONE, 102_000, 2 * SECOND);
+        assertEquals(new TimeEstimate(102_000, 0), clock.known(2 * SECOND));
+    }
+
+    @Test
     void aLeaderThatWasCutOffTakesTheTimeOfItsVoters() {
         ClusterClock clock = new ClusterClock(0, 0);
         clock.answered(10_000, 0, 0);
