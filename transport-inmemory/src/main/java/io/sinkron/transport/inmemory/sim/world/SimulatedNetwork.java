@@ -216,9 +216,9 @@ public final class SimulatedNetwork {
         slowNodes.put(node, extraNanos);
     }
 
-    /** Returns the delay that {@link #slow(NodeId, long)} has set. */
+    /** Returns the delay that {@link #slow(NodeId, long)} has set, plus one retransmission if the node loses packets. */
     public long slownessNanos(NodeId node) {
-        return slowNodes.getOrDefault(node, 0L);
+        return slowNodes.getOrDefault(node, 0L) + (lossyNodes.getOrDefault(node, 0.0) > 0 ? RETRANSMISSION_NANOS : 0);
     }
 
     /** Loses this share of the packets that a node sends or receives, which TCP then repeats; 0 for no more. */
