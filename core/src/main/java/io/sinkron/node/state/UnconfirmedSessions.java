@@ -49,7 +49,7 @@ public final class UnconfirmedSessions {
      *
      * @param term the first term without a report for the session
      * @param sinceMillis the cluster time of that term's first {@link ConfirmSessions} or, if it had none, of the last
-     *     command before that term
+     *     entry before that term
      */
     public record Silence(long term, long sinceMillis) {}
 

@@ -102,6 +102,18 @@ class LeadershipStartTest {
     }
 
     @Test
+    void theFirstEntryOfATermIsStampedWithTheVotersTime() {
+        Raft raft = leader(NodeOptions.of(N1, List.of(N1, N2, N3)), 50_000);
+        assertEquals(50_000, raft.lastStampMillis());
+    }
+
+    @Test
+    void theFirstEntryOfAColdStartIsStampedByTheWallClocks() {
+        Raft raft = leader(NodeOptions.of(N1, List.of(N1, N2, N3)), 0, WALL_MILLIS + 2 * 86_400_000L);
+        assertEquals(WALL_MILLIS + now / 1_000_000, raft.lastStampMillis());
+    }
+
+    @Test
     void theFirstProposalOfAColdStartIsStampedByTheWallClocks() {
         NodeOptions options = NodeOptions.of(N1, List.of(N1, N2, N3));
         Raft raft = leader(options, 0);

@@ -8,6 +8,7 @@ import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.cluster.Role;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
@@ -16,8 +17,10 @@ import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.NodeQuality;
 import io.sinkron.transport.inmemory.sim.world.SimulatedHost;
+import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
 import java.time.Duration;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -161,6 +164,39 @@ class TimePromisesTest {
         Duration passed = three.now().minus(began);
         long after = three.node(other).cluster().status().clusterTimeMillis();
         assertBetween(passed.minus(STEP), passed.plus(STEP.multipliedBy(2)), Duration.ofMillis(after - before));
+    }
+
+    /** In most runs, the restarted voters have no lease yet, and know the time only from the log. */
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void aSecondElectionAmongRestartedVotersDoesNotLoseTheIdleTime(int run) {
+        start(new SimulatedNodes(3, SimulatedNodes.SEED + run));
+        long before;
+        Duration began;
+        do {
+            three.awaitReady();
+            leader = three.leader();
+            three.pass(LENGTH);
+            before = three.node(leader).cluster().status().clusterTimeMillis();
+            began = three.now();
+            restartFollowersAndAwaitElection();
+        } while (three.machine(leader).status().role() != Role.LEADER);
+        three.pass(Duration.ofMillis(20));
+        three.machine(leader).crash(false);
+        int other = (leader + 1) % 3;
+        three.run(other, () -> three.node(other).locks().lock("after", DRIFTING).close());
+        Duration passed = three.now().minus(began);
+        long after = three.node(other).cluster().status().clusterTimeMillis();
+        assertBetween(passed.minus(STEP), passed.plus(STEP.multipliedBy(2)), Duration.ofMillis(after - before));
+    }
+
+    private void restartFollowersAndAwaitElection() {
+        List<SimulatedNode> followers = List.of(three.machine((leader + 1) % 3), three.machine((leader + 2) % 3));
+        followers.forEach(each -> each.crash(false));
+        three.until(() -> three.machine(leader).status().role() != Role.LEADER);
+        followers.forEach(SimulatedNode::start);
+        three.until(
+                () -> three.machines().stream().anyMatch(each -> each.status().role() == Role.LEADER));
     }
 
     @Test
