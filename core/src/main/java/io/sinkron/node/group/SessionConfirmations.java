@@ -261,8 +261,8 @@ final class SessionConfirmations {
         if (isStarting) {
             isStarting = false;
             findSuspects(state, clusterMillis, now);
-            // The first log entry of a term has no timestamp of its own. This empty command records when the term
-            // began, so that the next leader can tell how long sessions have been silent.
+            // This empty command records when the leader took up its duties, so that the next leader can tell how long
+            // sessions have been silent.
             commands.add(new ConfirmSessions(List.of()));
         }
         if (isAnySilent(state, now)) {
