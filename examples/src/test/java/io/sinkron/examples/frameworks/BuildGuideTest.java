@@ -61,17 +61,20 @@ class BuildGuideTest {
 
     @ParameterizedTest
     @MethodSource("bootVersions")
-    void inGradleTheStarterKeepsSpringBootsVersions(String boot) throws Exception {
-        assertKeepsVersions(STARTER + ADAPTERS, boot);
+    @ValueSource(strings = "3.5.0")
+    void inGradleTheStarterRaisesOnlyNetty(String boot) throws Exception {
+        Set<String> replaced = replacedJars(STARTER + ADAPTERS, boot);
+        replaced.removeIf(jar -> jar.startsWith("netty-"));
+        assertEquals(Set.of(), replaced);
     }
 
     @Test
     void anEnforcedPlatformKeepsItsVersions() throws Exception {
-        assertKeepsVersions(Manual.block(PAGE, "enforcedPlatform"), BOOT_3);
+        assertEquals(Set.of(), replacedJars(Manual.block(PAGE, "enforcedPlatform"), BOOT_3));
     }
 
-    /** Compares an application's libraries with those that it has without Sinkron, and runs it. */
-    private static void assertKeepsVersions(String dependencies, String boot) throws Exception {
+    /** Runs an application, and returns the libraries that it has only without Sinkron. */
+    private static Set<String> replacedJars(String dependencies, String boot) throws Exception {
         String script = dependencies.replaceAll("(?<=spring-boot-dependencies:)[\\d.]+", boot) + REDIS_AND_WEBFLUX;
         Sample build = new Sample("gradle")
                 .write("before/build.gradle", REPOSITORIES + script.replaceAll(".*io\\.sinkron.*", ""))
@@ -84,7 +87,6 @@ class BuildGuideTest {
         replaced.removeAll(after);
         // These two APIs are raised only by a patch release.
         replaced.removeIf(jar -> jar.startsWith("slf4j-api-2.0.") || jar.startsWith("jspecify-1.0."));
-        assertEquals(Set.of(), replaced, after::toString);
         assertEquals(1, nettyVersions(build, "after").size(), after::toString);
 
         try (Member member = Member.start();
@@ -94,15 +96,7 @@ class BuildGuideTest {
                     build.main("shop.Shop", "after/build/classes/java/main", "after/build/libraries"));
             assertPrinted("the keys are [shop:tea]", output);
         }
-    }
-
-    @Test
-    void inGradleTheStarterKeepsTheNettyOfAnEarlierSpringBoot() throws Exception {
-        String script = STARTER.replaceAll("(?<=spring-boot-dependencies:)[\\d.]+", "3.5.0") + REDIS_AND_WEBFLUX;
-        Sample build = new Sample("gradle")
-                .write("shop/build.gradle", REPOSITORIES + script)
-                .gradle("libraries");
-        assertEquals(Set.of("4.1.121.Final"), nettyVersions(build, "shop"));
+        return replaced;
     }
 
     /** Each of Spring Boot's starters asks for some parts of Netty, and the other parts must fit them. */
@@ -125,39 +119,53 @@ class BuildGuideTest {
         assertEquals(Set.of(Sample.element("pom.xml", "netty.version")), nettyVersions(build, "alone"));
     }
 
-    /** Libraries such as the AWS SDK and Vert.x raise some parts of Netty above Spring Boot's version. */
+    /** The AWS SDK and Vert.x raise some parts of Netty, whereas WebFlux brings its native library. */
     @ParameterizedTest
     @ValueSource(strings = {"io.netty:netty-handler:4.1.142.Final", "io.lettuce:lettuce-core:7.7.0.RELEASE"})
     void inGradleAnotherLibraryMayRaiseAPartOfNetty(String library) throws Exception {
-        String raised = STARTER + dependencies("implementation('" + library + "')");
-        String withEpoll = raised + dependencies(inlineCode("netty-transport-native-epoll"));
         Sample build = new Sample("gradle");
-        addPing(build, "raised", raised);
-        addPing(build, "mixed", withEpoll);
-        addPing(build, "cured", withEpoll + dependencies(inlineCode("io.netty:netty-bom")));
+        addPing(build, "shop", STARTER + REDIS_AND_WEBFLUX + dependencies("implementation('" + library + "')"));
         build.gradle("libraries");
 
-        assertPrinted("Redis says PONG", ping(build, "raised"));
-        assertPrinted("import io.netty:netty-bom", ping(build, "mixed"));
-        assertPrinted("Redis says PONG", ping(build, "cured"));
-        assertEquals(1, nettyVersions(build, "cured").size());
+        assertPrinted("Redis says PONG", ping(build, "shop"));
+        assertEquals(1, nettyVersions(build, "shop").size());
     }
 
     @Test
     void inGradleLettuceComesAndGoesWithTheRedisStore() throws Exception {
         String without = STARTER.replace("starter\")", "starter\") { exclude(module: 'sinkron-redis-store') }");
-        String direct = dependencies("implementation('io.sinkron:sinkron-redis-store:" + Sample.VERSION + "')");
+        String tooOld = dependencies("implementation('io.lettuce:lettuce-core:6.3.2.RELEASE')");
+        String noRanges = "configurations.all { resolutionStrategy.failOnDynamicVersions() }\n";
         Sample build = new Sample("gradle")
                 .write("without/build.gradle", REPOSITORIES + without)
-                .write("direct/build.gradle", REPOSITORIES + direct)
+                .write("old/build.gradle", REPOSITORIES + directly("sinkron-redis-store") + tooOld)
+                .write("strict/build.gradle", REPOSITORIES + directly("sinkron-redis-store") + noRanges)
                 .gradle("libraries");
         String jars = jars(build.path("without/build/libraries")).toString();
         assertPrinted("sinkron-spring-boot-starter", jars);
         assertFalse(jars.contains("lettuce"), jars);
 
-        jars = jars(build.path("direct/build/libraries")).toString();
-        assertPrinted("lettuce-core-" + Sample.element("pom.xml", "lettuce.version"), jars);
-        assertFalse(jars.contains("sinkron-bom"), jars);
+        String current = "lettuce-core-" + Sample.element("pom.xml", "lettuce.version");
+        assertPrinted(current, jars(build.path("old/build/libraries")).toString());
+        assertPrinted(current, jars(build.path("strict/build/libraries")).toString());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"sinkron-transport-netty", "sinkron-redis-store"})
+    void gradlesMetadataNamesTheSameLibrariesAsThePom(String module) throws Exception {
+        String onlyPoms = "repositories.all { metadataSources { mavenPom(); ignoreGradleMetadataRedirection() } }\n";
+        String netty = dependencies("implementation('io.netty:netty-codec-http:4.1.135.Final')");
+        Sample build = new Sample("gradle")
+                .write("metadata/build.gradle", REPOSITORIES + directly(module))
+                .write("pom/build.gradle", REPOSITORIES + directly(module) + onlyPoms)
+                .write("aligned/build.gradle", REPOSITORIES + directly(module) + netty)
+                .gradle("libraries");
+        assertEquals(jars(build.path("pom/build/libraries")), jars(build.path("metadata/build/libraries")));
+        assertEquals(Set.of(Sample.element("pom.xml", "netty.version")), nettyVersions(build, "aligned"));
+    }
+
+    private static String directly(String module) {
+        return dependencies("implementation('io.sinkron:" + module + ":" + Sample.VERSION + "')");
     }
 
     private static String dependencies(String lines) {
@@ -192,14 +200,6 @@ class BuildGuideTest {
                 .collect(Collectors.toSet());
     }
 
-    private static String inlineCode(String text) {
-        return Stream.of(Manual.file(PAGE).split("`"))
-                .filter(part -> part.contains(text))
-                .findFirst()
-                .orElseThrow();
-    }
-
-    /** The dependencies that the starter declares for Gradle must not reach Maven's users. */
     @Test
     void inMavenAnApplicationLosesLettuceWithTheRedisStore() throws Exception {
         String starter = "<artifactId>sinkron-spring-boot-starter</artifactId>";

@@ -80,6 +80,9 @@ final class Sample {
             String artifact = library.getValue();
             install(module.resolve("pom.xml"), artifact, ".pom");
             install(module.resolve("target/" + artifact + "-" + VERSION + ".jar"), artifact, ".jar");
+            if (Files.exists(module.resolve("src/main/gradle"))) {
+                install(module.resolve("target/module.json"), artifact, ".module");
+            }
         }
         Path usual =
                 Path.of(System.getProperty("localRepository", System.getProperty("user.home") + "/.m2/repository"));
