@@ -52,8 +52,10 @@ final class NamesUsedOnce implements Activity {
             return;
         }
         CoherentCache<String, String> cache = opened.value();
+        // While a full cluster evicts entries, a client can't find out what became of its write of a missing key.
+        Caller writer = run.has(Habit.SMALL_BUDGET) ? caller.unrepeatable() : caller;
         Ending<Long> put = Caller.outcome(
-                caller.withKey(Duration.ZERO, options -> cache.putAsync("k", "v", PutOptions.DEFAULT, options)));
+                writer.withKey(Duration.ZERO, options -> cache.putAsync("k", "v", PutOptions.DEFAULT, options)));
         boolean isDestroyed = caller.await(Duration.ZERO, caller.options(), cache::destroyAsync)
                 .isDone();
         if (isDestroyed && !put.isUnknown()) {
