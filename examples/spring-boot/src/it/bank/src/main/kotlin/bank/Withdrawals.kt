@@ -48,6 +48,7 @@ open class Withdrawals(private val database: DatabaseClient) {
     /** Fails, and so is retried, until the account exists. */
     @QueueListener("gifts", retryDelay = "100ms", maxRetryDelay = "100ms")
     @WithLock("'account/' + #account")
+    @Transactional
     open suspend fun setGift(account: String, @Header("cents") cents: Long) {
         balance(account)
         setBalance(account, cents)
