@@ -61,11 +61,16 @@ class BuildGuideTest {
 
     @ParameterizedTest
     @MethodSource("bootVersions")
-    @ValueSource(strings = "3.5.0")
     void inGradleTheStarterRaisesOnlyNetty(String boot) throws Exception {
         Set<String> replaced = replacedJars(STARTER + ADAPTERS, boot);
         replaced.removeIf(jar -> jar.startsWith("netty-"));
         assertEquals(Set.of(), replaced);
+    }
+
+    @Test
+    void inGradleTheStarterKeepsTheLettuceOfTheFirstSpringBoot() throws Exception {
+        String replaced = replacedJars(STARTER, "3.5.0").toString();
+        assertFalse(replaced.contains("lettuce"), replaced);
     }
 
     @Test
@@ -129,6 +134,23 @@ class BuildGuideTest {
 
         assertPrinted("Redis says PONG", ping(build, "shop"));
         assertEquals(1, nettyVersions(build, "shop").size());
+    }
+
+    @Test
+    void aGradleBuildThatForcesMixedPartsOfNettyIsToldTheCure() throws Exception {
+        String forced = """
+                configurations.all {
+                    resolutionStrategy.force("io.netty:netty-transport-native-epoll:4.1.135.Final")
+                    resolutionStrategy.force("io.netty:netty-transport-classes-epoll:4.1.135.Final")
+                }
+                """;
+        Sample build = new Sample("gradle");
+        addPing(
+                build,
+                "shop",
+                STARTER + forced + dependencies("implementation('io.lettuce:lettuce-core:7.7.0.RELEASE')"));
+        build.gradle("libraries");
+        assertPrinted("All parts of Netty must have the same version", ping(build, "shop"));
     }
 
     @Test
