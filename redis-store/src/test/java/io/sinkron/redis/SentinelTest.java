@@ -4,18 +4,21 @@ import static io.sinkron.redis.StoreCalls.EPOCH;
 import static io.sinkron.redis.StoreCalls.assertRefused;
 import static io.sinkron.redis.StoreCalls.assertServes;
 import static io.sinkron.redis.StoreCalls.bodies;
-import static io.sinkron.redis.StoreCalls.enqueue;
 import static io.sinkron.redis.StoreCalls.eventually;
+import static io.sinkron.redis.StoreCalls.nonce;
 import static io.sinkron.redis.StoreCalls.receive;
 import static io.sinkron.redis.StoreCalls.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.Bytes;
+import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueStore;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -80,7 +83,9 @@ class SentinelTest {
         for (int after = 0; after < MESSAGES; ) {
             assertTrue(acknowledged.size() < 1_000, "the replica was not promoted");
             String body = "m" + acknowledged.size();
-            List<QueueOp> send = List.of(enqueue(body));
+            // The fail-over may end the connection after the write. As at a node, the nonce identifies the retry.
+            List<QueueOp> send = List.of(new QueueOp.Enqueue(
+                    List.of(NewMessage.of(Bytes.utf8(body))), Optional.of(QueueOp.Remember.BY_NONCE), nonce()));
             eventually(() -> store.execute("q", EPOCH, send));
             acknowledged.add(body);
             after += next.command("INFO", "replication").contains("role:master") ? 1 : 0;
