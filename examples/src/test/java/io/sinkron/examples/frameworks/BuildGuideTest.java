@@ -68,9 +68,8 @@ class BuildGuideTest {
     }
 
     @Test
-    void inGradleTheStarterKeepsTheLettuceOfTheFirstSpringBoot() throws Exception {
-        String replaced = replacedJars(STARTER, "3.5.0").toString();
-        assertFalse(replaced.contains("lettuce"), replaced);
+    void inGradleTheStarterWorksWithAnEarlierSpringBoot() throws Exception {
+        assertPrinted("lettuce-core-6.5", replacedJars(STARTER, "3.5.0").toString());
     }
 
     @Test
@@ -156,34 +155,33 @@ class BuildGuideTest {
     @Test
     void inGradleLettuceComesAndGoesWithTheRedisStore() throws Exception {
         String without = STARTER.replace("starter\")", "starter\") { exclude(module: 'sinkron-redis-store') }");
-        String tooOld = dependencies("implementation('io.lettuce:lettuce-core:6.3.2.RELEASE')");
-        String noRanges = "configurations.all { resolutionStrategy.failOnDynamicVersions() }\n";
         Sample build = new Sample("gradle")
                 .write("without/build.gradle", REPOSITORIES + without)
-                .write("old/build.gradle", REPOSITORIES + directly("sinkron-redis-store") + tooOld)
-                .write("strict/build.gradle", REPOSITORIES + directly("sinkron-redis-store") + noRanges)
+                .write("direct/build.gradle", REPOSITORIES + directly("sinkron-redis-store"))
                 .gradle("libraries");
         String jars = jars(build.path("without/build/libraries")).toString();
         assertPrinted("sinkron-spring-boot-starter", jars);
         assertFalse(jars.contains("lettuce"), jars);
 
-        String current = "lettuce-core-" + Sample.element("pom.xml", "lettuce.version");
-        assertPrinted(current, jars(build.path("old/build/libraries")).toString());
-        assertPrinted(current, jars(build.path("strict/build/libraries")).toString());
+        jars = jars(build.path("direct/build/libraries")).toString();
+        assertPrinted("lettuce-core-" + Sample.element("pom.xml", "lettuce.version"), jars);
+        assertFalse(jars.contains("sinkron-bom"), jars);
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"sinkron-transport-netty", "sinkron-redis-store"})
-    void gradlesMetadataNamesTheSameLibrariesAsThePom(String module) throws Exception {
-        String onlyPoms = "repositories.all { metadataSources { mavenPom(); ignoreGradleMetadataRedirection() } }\n";
-        String netty = dependencies("implementation('io.netty:netty-codec-http:4.1.135.Final')");
+    @Test
+    void gradlesMetadataNamesTheSameLibrariesAsThePom() throws Exception {
+        String starter = REPOSITORIES
+                + directly("sinkron-spring-boot-starter")
+                + "configurations.all { resolutionStrategy.failOnDynamicVersions() }\n";
+        String onlyPoms = """
+                repositories.all { metadataSources { mavenPom(); ignoreGradleMetadataRedirection() } }
+                configurations.all { exclude(module: "sinkron-bom") }
+                """;
         Sample build = new Sample("gradle")
-                .write("metadata/build.gradle", REPOSITORIES + directly(module))
-                .write("pom/build.gradle", REPOSITORIES + directly(module) + onlyPoms)
-                .write("aligned/build.gradle", REPOSITORIES + directly(module) + netty)
+                .write("metadata/build.gradle", starter)
+                .write("pom/build.gradle", starter + onlyPoms)
                 .gradle("libraries");
         assertEquals(jars(build.path("pom/build/libraries")), jars(build.path("metadata/build/libraries")));
-        assertEquals(Set.of(Sample.element("pom.xml", "netty.version")), nettyVersions(build, "aligned"));
     }
 
     private static String directly(String module) {
