@@ -65,6 +65,7 @@ final class SimulationRun {
     private final List<Workload> workloads;
     private final Optional<MembershipWorkload> membership;
     private final World world;
+    private boolean isDraining;
 
     SimulationRun(SimulationPlan plan) {
         this.plan = plan;
@@ -177,7 +178,7 @@ final class SimulationRun {
                     serveWithoutTheOthers();
                 }
                 faults.stop();
-                workloads.forEach(Workload::drain);
+                drainWorkloads();
                 recover();
                 workloads.forEach(Workload::check);
                 raft.compareStates(machines());
@@ -198,6 +199,13 @@ final class SimulationRun {
                 scheduler.executed(),
                 scheduler.nowNanos(),
                 recorder.marks().counts());
+    }
+
+    private void drainWorkloads() {
+        if (!isDraining) {
+            isDraining = true;
+            workloads.forEach(Workload::drain);
+        }
     }
 
     private void begin() {
@@ -335,10 +343,16 @@ final class SimulationRun {
         BooleanSupplier areDone = () -> probes.stream().allMatch(CoreProbe::isDone);
         long nanos = plan.recoveryNanos() / 2;
         boolean isServed = recovers(areDone, nanos);
-        if (!isServed && shuffled.subList(0, outside).stream().anyMatch(this::leadsWithAFullWindow)) {
+        List<SimulatedNode> outsiders = shuffled.subList(0, outside);
+        if (!isServed && outsiders.stream().anyMatch(this::leadsWithAFullWindow)) {
             recorder.marks().reached("probes queued behind a slow leader's full window");
             probes.forEach(CoreProbe::waitLonger);
             isServed = recovers(areDone, nanos);
+            if (!isServed && outsiders.stream().anyMatch(this::leadsWithAFullWindow)) {
+                // The workloads ask for more than the window allows, so the queue shrinks only after they stop.
+                drainWorkloads();
+                isServed = recovers(areDone, 2 * plan.recoveryNanos());
+            }
         } else if (!isServed
                 && probes.stream().allMatch(probe -> probe.isDone() || probe.cannotAwaitAWriteOf(slowWriteNanos()))) {
             probes.forEach(CoreProbe::waitLonger);
