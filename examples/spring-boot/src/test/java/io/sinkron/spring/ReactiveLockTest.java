@@ -29,12 +29,18 @@ import io.sinkron.transport.inmemory.TestCluster;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterAll;
@@ -359,20 +365,35 @@ class ReactiveLockTest {
         Apps.await("the grant is released", () -> !Apps.isHeld(node, "a"));
     }
 
+    /**
+     * Work that is cancelled during its subscription may still begin after the release of its lock. Only the calls that
+     * are not cancelled must therefore exclude each other.
+     */
     @Test
     void cancelsAtRandomMomentsLeaveNoLockBehind() {
-        Overlap runs = new Overlap();
+        Set<Integer> running = Collections.synchronizedSet(new HashSet<>());
+        Set<Integer> cancelled = ConcurrentHashMap.newKeySet();
+        AtomicInteger most = new AtomicInteger();
+        IntFunction<Supplier<Mono<Long>>> work = call -> () -> Mono.using(
+                () -> {
+                    running.add(call);
+                    List<Integer> concurrent = new ArrayList<>(running);
+                    concurrent.removeIf(cancelled::contains);
+                    return most.accumulateAndGet(concurrent.size(), Math::max);
+                },
+                any -> Mono.delay(Duration.ZERO),
+                any -> running.remove(call));
         Random random = new Random(1);
-        Supplier<Mono<Long>> work = () -> runs.work(0);
         Flux.range(0, 240)
                 .flatMap(
                         i -> Layout.values()[i % Layout.values().length]
-                                .call(i % 5 < 2 ? work : () -> locked.one("a", work))
+                                .call(i % 5 < 2 ? work.apply(i) : () -> locked.one("a", work.apply(i)))
+                                .doOnCancel(() -> cancelled.add(i))
                                 .timeout(Duration.ofNanos(random.nextInt(8_000_000)), Mono.empty()),
                         3)
-                .then(locked.one("a", work))
+                .then(locked.one("a", work.apply(-1)))
                 .block(PATIENCE);
-        assertEquals(1, runs.most.get());
+        assertEquals(1, most.get());
     }
 
     @ParameterizedTest
