@@ -2,11 +2,16 @@ package io.sinkron.redis;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.lettuce.core.ClientOptions;
+import io.lettuce.core.RedisConnectionException;
 import io.lettuce.core.RedisURI;
+import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.codec.StringCodec;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
@@ -35,6 +40,29 @@ class RedisDialerTest {
             assertEquals("PONG", answer.get(10, SECONDS));
         } finally {
             loopGoesOn.complete(true);
+            dialer.close();
+        }
+    }
+
+    /** The first attempt fails as it does in Lettuce if the calling thread is slower than the server's refusal. */
+    @Test
+    void aRefusalWhoseReasonLettuceHasLostIsAskedForAgain() throws Exception {
+        RedisDialer dialer =
+                new RedisDialer(ClientOptions.create(), FreshNames.ofThisMachine(), new RedisBuffers(System::nanoTime));
+        AtomicBoolean isFirst = new AtomicBoolean(true);
+        Exception lost = new IllegalStateException("RedisHandshakeHandler not registered");
+        try (RedisProcess redis = RedisProcess.start()) {
+            redis.requirePassword("secret");
+            CompletableFuture<String> answer = dialer.<StatefulRedisConnection<String, String>, String>connect(
+                    RedisURI.create("redis://:wrong@127.0.0.1:" + redis.port()),
+                    (client, uri) -> isFirst.getAndSet(false)
+                            ? CompletableFuture.failedFuture(new RedisConnectionException("Unable to connect", lost))
+                            : client.connectAsync(StringCodec.UTF8, uri),
+                    connection -> connection.async().ping());
+            String reason =
+                    StoreErrors.rootMessage(assertThrows(ExecutionException.class, () -> answer.get(10, SECONDS)));
+            assertTrue(reason.contains("WRONGPASS"), reason);
+        } finally {
             dialer.close();
         }
     }
