@@ -21,6 +21,14 @@ jobs:
         part: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '[""]'
           || '["", "seeds", "searches", "planted", "mutants", "compatibility"]') }}
+        # These parts test our logic and our tests, which don't depend on the JDK.
+        exclude:
+          - {java: 21, part: searches}
+          - {java: 25, part: searches}
+          - {java: 21, part: planted}
+          - {java: 25, part: planted}
+          - {java: 21, part: mutants}
+          - {java: 25, part: mutants}
     steps:
       - uses: actions/checkout@v4
         with:

@@ -25,9 +25,6 @@ import java.util.stream.Stream;
 
 /** Describes all that a program in another package can rely on in a type, one line for each fact. */
 final class Signatures {
-    /** The line of a type that programs can extend or implement. */
-    static final String EXTENSIBLE = "can be extended";
-
     private static final int ACCESS = Modifier.PUBLIC | Modifier.PROTECTED;
 
     private Signatures() {}
@@ -38,7 +35,7 @@ final class Signatures {
                 + variables(type.getTypeParameters()));
         addSupertypes(type, lines);
         if (isExtensible(type)) {
-            lines.add(EXTENSIBLE);
+            lines.add("can be extended");
         }
         if (lambdaMethod(type).isPresent()) {
             lines.add("can be a lambda");
@@ -56,7 +53,7 @@ final class Signatures {
     }
 
     /** Returns the visible constructors and methods. Of the JDK's methods only the abstract ones count, as the rest differs from JDK to JDK. */
-    static List<Executable> executables(Class<?> type) {
+    private static List<Executable> executables(Class<?> type) {
         List<Executable> all = new ArrayList<>(List.of(type.getDeclaredConstructors()));
         all.addAll(List.of(type.getMethods()));
         Map<String, Method> nearest = new LinkedHashMap<>();
@@ -75,7 +72,7 @@ final class Signatures {
     }
 
     /** Returns the method that a lambda of this type implements. */
-    static Optional<Method> lambdaMethod(Class<?> type) {
+    private static Optional<Method> lambdaMethod(Class<?> type) {
         if (!type.isInterface() || type.isSealed() || type.isAnnotation()) {
             return Optional.empty();
         }
@@ -93,7 +90,7 @@ final class Signatures {
         return (member.getModifiers() & ACCESS) != 0;
     }
 
-    static String line(Executable member) {
+    private static String line(Executable member) {
         String parameters = names(Arrays.stream(member.getGenericParameterTypes()), ", ");
         String checked = names(Arrays.stream(member.getGenericExceptionTypes()).filter(Signatures::isChecked), ", ");
         String rest = "(" + (member.isVarArgs() ? parameters.replaceAll("\\[]$", "...") : parameters) + ")"

@@ -7,22 +7,22 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
-import io.sinkron.release.Baselines;
 import io.sinkron.release.JavaApi;
+import io.sinkron.release.Surface;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** The binder keeps the types of every release, and the names, kinds, units and tags of its meters. */
+/** Lists the binder's types, and the names, kinds, units and tags of its meters. */
 @Timeout(60)
 class ReleasedBinderTest {
     @Test
-    void programsStillLinkAndCompile() throws Exception {
-        Baselines.assertKept(JavaApi.ofPackage("io.sinkron.micrometer"));
+    void surfaceListsTheTypes() throws Exception {
+        Surface.assertListed(JavaApi.ofPackage("io.sinkron.micrometer"));
     }
 
     @Test
-    void metersStay() throws Exception {
+    void surfaceListsTheMeters() throws Exception {
         MeterRegistry registry = new SimpleMeterRegistry();
         try (Sinkron node = Sinkron.inMemory();
                 SinkronMetrics meters = new SinkronMetrics(node, Duration.ZERO)) {
@@ -34,7 +34,7 @@ class ReleasedBinderTest {
             }
             meters.bindTo(registry);
             meters.refresh().join();
-            Baselines.assertKept(
+            Surface.assertListed(
                     "meters.txt",
                     registry.getMeters().stream()
                             .map(ReleasedBinderTest::line)

@@ -1,13 +1,13 @@
 package io.sinkron.outbox;
 
-import io.sinkron.release.Baselines;
 import io.sinkron.release.JavaApi;
+import io.sinkron.release.Surface;
 import org.junit.jupiter.api.Test;
 
-/** {@link OutboxContract} checks the released tables and meters. */
+/** {@link OutboxContract} lists the meters, and checks the released tables. */
 class ReleasedOutboxTest {
     @Test
-    void programsStillLinkAndCompile() throws Exception {
-        Baselines.assertKept(JavaApi.ofPackage("io.sinkron.outbox"));
+    void surfaceListsTheTypes() throws Exception {
+        Surface.assertListed(JavaApi.ofPackage("io.sinkron.outbox"));
     }
 }

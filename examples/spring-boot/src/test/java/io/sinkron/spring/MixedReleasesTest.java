@@ -12,6 +12,8 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Assumptions;
@@ -24,7 +26,7 @@ import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** A process with the starter and the client of release 1.0.0 shares a cache with an instance of the present code. */
+/** A process with the starter and the client of the latest release shares a cache with an instance of the present code. */
 @Tag("slow")
 @Timeout(300)
 @Tag("compatibility")
@@ -84,8 +86,10 @@ class MixedReleasesTest {
 
     @Test
     void bothEvictEachOthersEntriesWithAndWithoutAVersion() throws IOException {
+        List<String> releases = Files.readAllLines(Path.of("../../.config/releases.txt"));
+        String latest = releases.get(releases.size() - 1).split(" ", -1)[0];
         String classPath =
-                jar("sinkron.starter.1.0.0") + jar("sinkron.jar.1.0.0") + System.getProperty("java.class.path");
+                jar("sinkron.starter." + latest) + jar("sinkron.jar." + latest) + System.getProperty("java.class.path");
         String address = "127.0.0.1:" + FreePorts.next();
         try (Sinkron server = Sinkron.builder()
                         .node("n1")

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.sinkron.release.Archives;
 import io.sinkron.release.Baselines;
 import io.sinkron.release.JavaApi;
+import io.sinkron.release.Surface;
 import java.lang.reflect.RecordComponent;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,25 +21,25 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ClassUtils;
 
-/** The starter keeps the types, annotations and properties of every release, and reads what their caches stored. */
+/** Lists the starter's types, annotations and properties, and reads what the caches of every release stored. */
 @Timeout(120)
 class ReleasedStarterTest {
     @TempDir
     private Path folder;
 
     @Test
-    void programsStillLinkAndCompile() throws Exception {
-        Baselines.assertKept(JavaApi.ofPackage("io.sinkron.spring"));
+    void surfaceListsTheTypes() throws Exception {
+        Surface.assertListed(JavaApi.ofPackage("io.sinkron.spring"));
     }
 
     @Test
-    void propertiesStay() throws Exception {
+    void surfaceListsTheProperties() throws Exception {
         SortedSet<String> lines = new TreeSet<>();
         String prefix = SinkronProperties.class
                 .getAnnotation(ConfigurationProperties.class)
                 .prefix();
         addProperty(prefix, ResolvableType.forClass(SinkronProperties.class), lines);
-        Baselines.assertKept("properties.txt", lines);
+        Surface.assertListed("properties.txt", lines);
     }
 
     /** Follows the records as Spring binds them. Its metadata would lack the properties of named caches and queues. */

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Specification;
-import io.sinkron.release.Baselines;
+import io.sinkron.release.Surface;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,12 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvFileSource;
 
-/**
- * The server keeps the routes, fields, options, variables, exit statuses and metrics of every release.
- */
+/** Lists the server's routes, fields, options, variables, exit statuses and metrics. */
 class ReleasedServerTest {
-    private static final String LISTING = "server.txt";
-
     private static final String SEGMENT = "wal-0000000001.log";
 
     private static LocalNodes nodes;
@@ -63,37 +59,19 @@ class ReleasedServerTest {
     }
 
     @Test
-    void nothingIsRemovedOrRenamed() throws IOException {
-        Baselines.assertKept(
-                LISTING,
-                present,
-                released -> released.stream()
-                        .filter(line -> !line.startsWith(ServerSurface.NEEDS) && !present.contains(line))
-                        .toList());
+    void surfaceListsTheRoutesOptionsAndMetrics() throws IOException {
+        Surface.assertListed("server.txt", present);
     }
 
     /** The list has the routes of the specification, so this asks the server itself. */
     @Test
-    void everyReleasedRouteIsServed() throws IOException {
-        Baselines.assertKept(
-                LISTING,
-                present,
-                released -> released.stream()
+    void everyListedRouteIsServed() {
+        assertEquals(
+                List.of(),
+                present.stream()
                         .filter(line -> line.matches("route \\S+ \\S+"))
                         .map(line -> line.substring("route ".length()))
                         .filter(route -> !nodes.api().routes().contains(route))
-                        .toList());
-    }
-
-    @Test
-    void nothingThatWasReleasedNeedsMore() throws IOException {
-        Baselines.assertKept(
-                LISTING,
-                present,
-                released -> present.stream()
-                        .filter(line -> line.startsWith(ServerSurface.NEEDS) && !released.contains(line))
-                        .filter(line ->
-                                released.contains(line.substring(ServerSurface.NEEDS.length(), line.indexOf(" | "))))
                         .toList());
     }
 
@@ -104,7 +82,7 @@ class ReleasedServerTest {
 
     @Timeout(60)
     @ParameterizedTest
-    @CsvFileSource(resources = "/release/exit-statuses.txt", delimiter = '|')
+    @CsvFileSource(resources = "/surface/exit-statuses.txt", delimiter = '|')
     void exitStatusesStay(int status, String variable, String command) throws IOException {
         Files.writeString(directory.resolve(SEGMENT), "This is no segment of a log.".repeat(200));
         List<String> arguments = new ArrayList<>();

@@ -14,11 +14,11 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * Lists what programs and scripts can rely on in the server, one fact a line. A later release must have every line of
- * an earlier one. Lines that begin with {@value #NEEDS} say what a caller must give, so for those the opposite holds.
+ * Lists what programs and scripts can rely on in the server, one fact a line. Lines that begin with
+ * {@value #NEEDS} say what a caller must give, so adding one is a break.
  */
 final class ServerSurface {
-    static final String NEEDS = "needs ";
+    private static final String NEEDS = "needs ";
 
     /** Statuses that the HTTP layer answers, whatever the route. */
     private static final Set<String> OF_EVERY_ROUTE =

@@ -227,7 +227,7 @@ class MigrationTest {
     @Test
     void theJarOfAnotherFormatIsRefused() throws IOException {
         List<String> arguments = arguments(List.of("n1=" + OldData.directory(old)));
-        arguments.set(1, "--old-jar=" + Release.V0_1_0.jar());
+        arguments.set(1, "--old-jar=" + Release.LATEST.jar());
         run(arguments).is(1, "it has log format 3");
     }
 

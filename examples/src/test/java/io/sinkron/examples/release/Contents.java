@@ -75,6 +75,7 @@ final class Contents {
 
     void write() throws Exception {
         write(node.cluster().status().level());
+        note("counter", node.counters(stock()).add("counter", 41));
     }
 
     /** Writes the contents up to a feature level, with only the API of the release that introduced that level. */
@@ -127,6 +128,9 @@ final class Contents {
         }
         if (fact("failed run") != null) {
             checkSixthLevel();
+        }
+        if (fact("counter") != null) {
+            assertEquals(number("counter") + 1, node.counters(stock()).add("counter", 1));
         }
     }
 

@@ -1,52 +1,58 @@
 package io.sinkron.examples.testkit;
 
 import io.sinkron.common.FeatureLevel;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.EnumSet;
 import java.util.List;
-import java.util.Set;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 
-/** The releases whose programs and data must keep working, the oldest first. */
+/** The releases whose data must open, the oldest first. CI also builds those in {@code .config/releases.txt}. */
 public enum Release {
-    V0_1_0("0.1.0", "e3ce8aa0", FeatureLevel.V1),
-    V0_2_0("0.2.0", "ab9a7f23", FeatureLevel.V2),
-    V0_3_0("0.3.0", "af4458d2", FeatureLevel.V3),
-    V0_4_0("0.4.0", "4a4fa176", FeatureLevel.V4),
-    V0_5_0("0.5.0", "c7f6e025", FeatureLevel.V5),
-    V0_6_0("0.6.0", "2defabf7", FeatureLevel.V5),
-    V0_7_0("0.7.0", "c3f6b30f", FeatureLevel.V6),
-    V0_8_0("0.8.0", "91cb25f4", FeatureLevel.V6),
-    V0_9_0("0.9.0", "c1488288", FeatureLevel.V7),
-    V1_0_0("1.0.0", "71f852bc", FeatureLevel.V7);
+    V0_1_0("0.1.0", FeatureLevel.V1),
+    V0_2_0("0.2.0", FeatureLevel.V2),
+    V0_3_0("0.3.0", FeatureLevel.V3),
+    V0_4_0("0.4.0", FeatureLevel.V4),
+    V0_5_0("0.5.0", FeatureLevel.V5),
+    V0_6_0("0.6.0", FeatureLevel.V5),
+    V0_7_0("0.7.0", FeatureLevel.V6),
+    V0_8_0("0.8.0", FeatureLevel.V6),
+    V0_9_0("0.9.0", FeatureLevel.V7),
+    V1_0_0("1.0.0", FeatureLevel.V7),
+    V1_1_0("1.1.0", FeatureLevel.V7);
 
     /** The predecessor of the present code. */
     public static final Release LATEST = values()[values().length - 1];
 
-    /** The source of arguments for a second-tier test. The ordinary CI run builds the servers of only these releases. */
+    /** The source of arguments for a second-tier test. The ordinary CI run builds only the latest server. */
     public static final String RECENT = "io.sinkron.examples.testkit.Release#recent";
 
     /** The source of arguments for the same test in the third tier. */
     public static final String OLDER = "io.sinkron.examples.testkit.Release#older";
 
+    private static final Path BUILT = Path.of("../.config/releases.txt");
+
     private final String version;
-    private final String commit;
     private final int level;
 
-    Release(String version, String commit, int level) {
+    Release(String version, int level) {
         this.version = version;
-        this.commit = commit;
         this.level = level;
     }
 
-    /** Returns the two latest releases. */
-    public static Set<Release> recent() {
-        return EnumSet.range(values()[values().length - 2], LATEST);
+    /** Returns the latest release. */
+    public static List<Release> recent() {
+        return List.of(LATEST);
     }
 
-    /** Returns the releases before the two latest. */
-    public static Set<Release> older() {
-        return EnumSet.complementOf(EnumSet.copyOf(recent()));
+    /** Returns the other releases that CI builds. */
+    public static List<Release> older() {
+        return Stream.of(values())
+                .filter(release -> release != LATEST && release.listedCommit().isPresent())
+                .toList();
     }
 
     /** Returns the highest feature level that the release knows. */
@@ -56,7 +62,17 @@ public enum Release {
 
     /** Returns the release's commit. */
     public String commit() {
-        return commit;
+        return listedCommit().orElseThrow(() -> new IllegalStateException(BUILT + " doesn't list " + version));
+    }
+
+    private Optional<String> listedCommit() {
+        try (Stream<String> lines = Files.lines(BUILT)) {
+            return lines.filter(line -> line.startsWith(version + " "))
+                    .map(line -> line.substring(version.length() + 1))
+                    .findFirst();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Returns the folder with the archives of what the release stored. */
@@ -69,7 +85,7 @@ public enum Release {
         String property = "sinkron.jar." + version;
         String jar = System.getProperty(property);
         Assumptions.assumeTrue(
-                jar != null, "needs -D" + property + ": the path that `.ci/server-jar " + commit + "` prints");
+                jar != null, "needs -D" + property + ": the path that `.ci/server-jar " + commit() + "` prints");
         return jar;
     }
 
