@@ -105,7 +105,7 @@ class TlsTest {
     @Test
     void oneFileWithBothAsWindowsSavesItWorks() throws Exception {
         String both = Files.readString(Path.of(file("client.key"))) + Files.readString(Path.of(file("client.pem")));
-        Files.writeString(Path.of(file("both.pem")), both.replace("\n", "\r\n"), StandardCharsets.UTF_16);
+        Files.writeString(Path.of(file("both.pem")), "\uFEFF" + both.replace("\n", "\r\n"), StandardCharsets.UTF_8);
         assertServes(uri("both.pem", "both.pem"));
     }
 

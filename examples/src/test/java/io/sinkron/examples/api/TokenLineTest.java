@@ -65,8 +65,10 @@ class TokenLineTest {
     }
 
     @Test
-    void aClientThatSendsTheQuotesStaysAdmitted() throws IOException {
-        assertEquals(200, status(Tokens.read(file("'secret' read")), "'secret'", "GET /cluster"));
+    void theQuotesAreNoPartOfAToken() throws IOException {
+        Tokens tokens = Tokens.read(file("'secret' read"));
+        assertEquals(401, status(tokens, "'secret'", "GET /cluster"));
+        assertEquals("Bearer secret", tokens.ownAuthorization().orElseThrow());
     }
 
     @ParameterizedTest

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Program;
 import io.sinkron.examples.testkit.Specification;
+import io.sinkron.text.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -96,13 +97,20 @@ class ClientCommandsTest {
 
     @Test
     void linesAreSentAsTextOrWithRawExactly() {
-        assertEquals(0, send("one\r\ntwo\r\n".getBytes(StandardCharsets.UTF_16), "queue", "send", "text", "-"));
+        String text = "\uFEFFone\r\n\r\na\rb\n\uFEFF\u0085grün\r";
+        assertEquals(2, send(text.getBytes(StandardCharsets.UTF_16LE), "queue", "send", "text", "-"));
+        assertTrue(err.contains("line 1 of the standard input is not UTF-8") && err.contains("UTF-16"), err);
+        assertEquals(2, send("a\rb\r".getBytes(StandardCharsets.UTF_8), "queue", "send", "text", "-"));
+        assertTrue(err.contains("carriage returns and no line feed"), err);
+        assertEquals(2, send(new byte[TextFile.MAX_BYTES + 1], "queue", "send", "text", "-"));
+        assertTrue(err.contains("line 1 were sent: it has more than 16777216 bytes"), err);
+        assertEquals(0, send(text.getBytes(StandardCharsets.UTF_8), "queue", "send", "text", "-"));
         assertEquals(
-                List.of("one", "two"),
+                List.of("one", "", "a\rb", "\u0085grün"),
                 nodes.node(0).call("GET", "/queues/text/messages").body().findValuesAsText("body"));
         byte[] mixed = {(byte) 0xEF, (byte) 0xBB, (byte) 0xBF, 'a', '\r', '\n', (byte) 0xFF, '\n'};
         assertEquals(2, send(mixed, "queue", "send", "refused", "-"));
-        assertTrue(err.contains("line 2 is not UTF-8") && err.contains("--raw"), err);
+        assertTrue(err.contains("line 2 of the standard input is not UTF-8") && err.contains("--raw"), err);
         assertEquals(0, send(mixed, "queue", "send", "--raw", "bytes", "-"));
         JsonNode sent = nodes.node(0).call("GET", "/queues/bytes/messages").body();
         assertEquals("\uFEFFa\r", sent.at("/messages/0/body").asText());

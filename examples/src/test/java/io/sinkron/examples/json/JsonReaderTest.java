@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
@@ -56,11 +55,15 @@ class JsonReaderTest {
         assertEquals("", field(() -> read(text)));
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
-    void aBodyMayBeSavedByWindows(String encoding) {
-        byte[] body = "\uFEFF{\r\n\"a\": \"grün\"}\r\n".getBytes(Charset.forName(encoding));
-        assertEquals("grün", JsonReader.read(body).text("a", 0, 9));
+    @Test
+    void aBodyMayHaveAByteOrderMarkButMustBeUtf8() {
+        String body = "\uFEFF{\r\n\"a\": \"grün\"}\r\n";
+        assertEquals(
+                "grün", JsonReader.read(body.getBytes(StandardCharsets.UTF_8)).text("a", 0, 9));
+        String refusal = assertThrows(
+                        JsonException.class, () -> JsonReader.read(body.getBytes(StandardCharsets.UTF_16LE)))
+                .getMessage();
+        assertTrue(refusal.contains("line 1 of the body is not UTF-8") && refusal.contains("UTF-16"), refusal);
     }
 
     @Test

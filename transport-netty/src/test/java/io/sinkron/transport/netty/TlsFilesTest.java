@@ -100,13 +100,33 @@ class TlsFilesTest {
     }
 
     @Test
-    void filesMayBeJoinedEscapedOrSavedByWindows() throws Exception {
+    void filesMayBeJoinedOrSavedByWindows() throws Exception {
         TlsOptions files = pair("node", EC);
-        String both = Files.readString(files.key()) + Files.readString(files.certificate());
-        Path windows = Files.writeString(directory.resolve("windows.pem"), both.replace("\n", " \r\n"), UTF_16);
-        Path json = Files.writeString(directory.resolve("json.pem"), both.replace("\n", "\\n"));
+        String both = "\uFEFF" + Files.readString(files.key()) + Files.readString(files.certificate());
+        Path windows = Files.writeString(directory.resolve("windows.pem"), both.replace("\n", " \r\n"));
+        assertNodesTalk(new TlsOptions(windows, windows, windows));
+    }
+
+    @Test
+    void otherFormsAreRefusedWithTheCure() throws Exception {
+        TlsOptions good = pair("node", EC);
+        String key = Files.readString(good.key());
+        Path wide = Files.writeString(directory.resolve("wide.pem"), key, UTF_16);
+        assertRefused(
+                new TlsOptions(good.certificate(), wide, good.authority()),
+                wide,
+                "has no private key in PEM (BEGIN PRIVATE KEY); save UTF-16 as UTF-8");
+        Path json = Files.writeString(directory.resolve("json.pem"), key.replace("\n", "\\n"));
+        assertRefused(
+                new TlsOptions(good.certificate(), json, good.authority()),
+                json,
+                "has a block EC PRIVATE KEY that is not valid base64; its lines must end with real line breaks");
         openssl("x509 -in node.crt -outform DER -out node.cer");
-        assertNodesTalk(new TlsOptions(windows, json, directory.resolve("node.cer")));
+        Path der = directory.resolve("node.cer");
+        assertRefused(
+                new TlsOptions(good.certificate(), good.key(), der),
+                der,
+                "has no certificate in PEM (BEGIN CERTIFICATE to END CERTIFICATE); convert DER");
     }
 
     @Test
