@@ -3,7 +3,6 @@ package io.sinkron.benchmarks.report;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.cluster.View;
-import io.sinkron.examples.cli.HttpConnection;
 import io.sinkron.lock.LockHandle;
 import java.io.IOException;
 import java.io.InputStream;
@@ -76,16 +75,17 @@ final class Bystander implements AutoCloseable {
     }
 
     private void refresh(List<String> page) {
-        try (HttpConnection connection = servers.connect(healthy())) {
-            Servers.call(connection, "GET", "/cluster", "");
-            Servers.call(connection, "GET", "/findings", "");
+        int node = healthy();
+        try {
+            servers.call(node, "GET", "/cluster", "");
+            servers.call(node, "GET", "/findings", "");
             for (String path : page) {
-                String body = Servers.call(connection, "GET", path, "");
+                String body = servers.call(node, "GET", path, "");
                 // The dashboard reads all pages of the queues.
                 while (path.startsWith("/queues") && body.contains("\"next\":\"")) {
                     String next = Servers.member("next", body).replace("\"", "");
-                    body = Servers.call(
-                            connection, "GET", path + "&after=" + URLEncoder.encode(next, StandardCharsets.UTF_8), "");
+                    body = servers.call(
+                            node, "GET", path + "&after=" + URLEncoder.encode(next, StandardCharsets.UTF_8), "");
                 }
             }
             refreshes.incrementAndGet();

@@ -17,9 +17,6 @@ public interface Contender extends AutoCloseable {
     /** The length of a message or value. */
     int VALUE_BYTES = 100;
 
-    /** The most callers of work that gives each one a queue or connection. */
-    int CALLERS = 256;
-
     /** The number of operations that {@link #prepare} prepares. */
     int ROUND = 4_096;
 

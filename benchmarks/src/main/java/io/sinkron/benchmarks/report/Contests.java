@@ -98,7 +98,7 @@ final class Contests {
                         "http",
                         "Lock and unlock over HTTP",
                         50,
-                        Entry.of("lock pairs over HTTP", ON_DISKS, Requests.ComparedPairs.class, 1, 64)),
+                        Entry.of("lock pairs over HTTP", ON_DISKS, Requests.LockPairs.class, 1, 64)),
                 misses(),
                 deadlock(),
                 http(),
@@ -193,7 +193,7 @@ final class Contests {
     private static Contest serverLocks() {
         int[] callers = {1, 16, 100};
         Entry clients = Entry.of("Sinkron, Java clients", ON_DISKS, Clients.LockPairs.class, callers);
-        Entry http = Entry.of("Sinkron, HTTP", ON_DISKS, Requests.ComparedPairs.class, callers);
+        Entry http = Entry.of("Sinkron, HTTP", ON_DISKS, Requests.LockPairs.class, callers);
         Entry mutex = Entry.peer("ZooKeeper, Curator's mutex", ON_DISKS, "ZooKeeperLocks$Mutex", callers);
         Entry nodes = Entry.peer("ZooKeeper, a create and a delete", ON_DISKS, "ZooKeeperLocks$Nodes", callers);
         Entry service = Entry.peer("etcd, its lock service", ON_DISKS, "EtcdLocks$Service", callers);

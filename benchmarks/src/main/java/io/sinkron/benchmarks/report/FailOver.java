@@ -1,7 +1,6 @@
 package io.sinkron.benchmarks.report;
 
 import io.sinkron.benchmarks.report.Mark.Figure;
-import io.sinkron.examples.cli.HttpConnection;
 import io.sinkron.machine.raft.RaftOptions;
 import java.io.IOException;
 import java.util.Arrays;
@@ -32,9 +31,7 @@ final class FailOver {
 
     private FailOver(Servers servers) throws IOException {
         this.servers = servers;
-        try (HttpConnection connection = servers.connect(0)) {
-            session = Requests.openSession(connection);
-        }
+        session = Requests.openSession(servers);
     }
 
     /** Returns the mark for the median of an odd number of kills. */
@@ -63,36 +60,35 @@ final class FailOver {
     /** Returns the pause in nanoseconds. */
     private long killLeader() throws IOException, InterruptedException {
         for (int node = 0; node < Servers.NODES; node++) {
-            try (HttpConnection connection = servers.connect(node)) {
-                longestGapNanos(connection, PAIRS_BEFORE / Servers.NODES);
-            }
+            longestGapNanos(node, PAIRS_BEFORE / Servers.NODES);
         }
         int leader = servers.leader();
-        try (HttpConnection connection = servers.connect((leader + 1) % Servers.NODES)) {
-            longestGapNanos(connection, PAIRS_AFTER);
-            Process killed = servers.process(leader).destroyForcibly();
-            long pause = longestGapNanos(connection, PAIRS_AFTER);
-            killed.waitFor();
-            return pause;
-        }
+        int follower = (leader + 1) % Servers.NODES;
+        longestGapNanos(follower, PAIRS_AFTER);
+        Process killed = servers.process(leader).destroyForcibly();
+        long pause = longestGapNanos(follower, PAIRS_AFTER);
+        killed.waitFor();
+        return pause;
     }
 
     /** Locks and unlocks until this many pairs have succeeded, and returns the longest time until the next one. */
-    private long longestGapNanos(HttpConnection connection, int count) throws IOException, InterruptedException {
+    private long longestGapNanos(int node, int count) throws IOException, InterruptedException {
         long longest = 0;
         for (int i = 0; i < count; i++) {
             long begin = System.nanoTime();
-            pair(connection, begin + PATIENCE_NANOS);
+            pair(node, begin + PATIENCE_NANOS);
             longest = Math.max(longest, System.nanoTime() - begin);
         }
         return longest;
     }
 
-    private void pair(HttpConnection connection, long endNanos) throws IOException, InterruptedException {
+    private void pair(int node, long endNanos) throws IOException, InterruptedException {
         while (true) {
             try {
                 // Each attempt has a lock of its own, because a failed one may have left its lock held.
-                Requests.lockAndUnlock(connection, session, "lock-" + pairs++, "caller");
+                String route = "/locks/lock-" + pairs++;
+                String granted = servers.call(node, "POST", route + "/acquire", Requests.acquire(session, "caller"));
+                servers.call(node, "POST", route + "/release", Requests.release(session, "caller", granted));
                 return;
             } catch (IOException refused) {
                 if (System.nanoTime() - endNanos > 0) {

@@ -36,14 +36,15 @@ final class HttpDriver implements AutoCloseable {
         new Thread(this::receive, "http-driver").start();
     }
 
-    /** Posts JSON to a loopback port, and returns the body of a successful response. */
-    CompletableFuture<String> post(int port, String path, String json) {
+    /** Sends JSON to a loopback port, and returns the body of a successful response. */
+    CompletableFuture<String> send(int port, String method, String path, String json) {
         Deque<Connection> pool = idle.computeIfAbsent(port, first -> new ConcurrentLinkedDeque<>());
         try {
             Connection reused = pool.poll();
             return (reused != null ? reused : new Connection(port, pool))
-                    .send("POST " + path + " HTTP/1.1\r\nHost: 127.0.0.1:" + port + "\r\nContent-Type: application/json"
-                            + "\r\nContent-Length: " + json.length() + "\r\n\r\n" + json);
+                    .send(method + " " + path + " HTTP/1.1\r\nHost: 127.0.0.1:" + port
+                            + "\r\nContent-Type: application/json" + "\r\nContent-Length: " + json.length() + "\r\n\r\n"
+                            + json);
         } catch (IOException e) {
             return CompletableFuture.failedFuture(e);
         }

@@ -55,7 +55,7 @@ final class Launches {
 
     /** Compares the first minute of fresh servers under full load with their rate when they are warm. */
     static List<Mark> cold() throws IOException, InterruptedException {
-        try (Contender locks = new Requests.ComparedPairs(new Servers(Servers.launcher()))) {
+        try (Contender locks = new Requests.LockPairs(new Servers(Servers.launcher()))) {
             Load load = new Load(locks);
             Figure first = Figure.of(run(load, 0, FIRST_MILLIS).perSecond(), "a second");
             long restMillis = WARM_UP_MILLIS - FIRST_MILLIS;

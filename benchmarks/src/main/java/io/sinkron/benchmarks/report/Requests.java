@@ -1,73 +1,57 @@
 package io.sinkron.benchmarks.report;
 
-import io.sinkron.examples.cli.HttpConnection;
 import java.io.IOException;
-import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.NullMarked;
 
-/** Work for three standalone servers, over HTTP. */
+/** Work for three standalone servers, over HTTP. Callers stay at their server. */
 @NullMarked
-public final class Requests {
-    private Requests() {}
+public abstract class Requests implements Contender {
+    private final HttpDriver driver = new HttpDriver();
+    private final Servers servers;
+
+    /** Closing the contender closes the servers. */
+    private Requests(Servers servers) throws IOException {
+        this.servers = servers;
+    }
 
     /** Opens a session and returns its id as JSON. */
-    static String openSession(HttpConnection connection) throws IOException {
-        return Servers.member("session", Servers.call(connection, "POST", "/sessions", "{\"ttl_ms\":3600000}"));
+    static String openSession(Servers servers) throws IOException {
+        return Servers.member("session", servers.call(0, "POST", "/sessions", "{\"ttl_ms\":3600000}"));
     }
 
-    static void lockAndUnlock(HttpConnection connection, String session, String lock, String owner) throws IOException {
-        String route = "/locks/" + lock;
-        String holder = "{\"session\":" + session + ",\"owner\":\"" + owner + "\",";
-        String granted = Servers.call(
-                connection, "POST", route + "/acquire", holder + "\"mode\":\"exclusive\",\"wait_ms\":30000}");
-        Servers.call(
-                connection, "POST", route + "/release", holder + "\"token\":" + Servers.member("token", granted) + "}");
+    /** Returns the body of a request for an exclusive lock. */
+    static String acquire(String session, String owner) {
+        return holder(session, owner) + "\"mode\":\"exclusive\",\"wait_ms\":30000}";
     }
 
-    private abstract static class Callers implements Contender {
-        private final Servers servers;
-        private final Queue<HttpConnection> idle = new ConcurrentLinkedQueue<>();
+    /** Returns the body of the request that releases a grant. */
+    static String release(String session, String owner, String granted) throws IOException {
+        return holder(session, owner) + "\"token\":" + Servers.member("token", granted) + "}";
+    }
 
-        Callers(Servers servers) {
-            this.servers = servers;
-            for (int i = 0; i < CALLERS; i++) {
-                idle.add(servers.connect(i % Servers.NODES));
-            }
-        }
+    private static String holder(String session, String owner) {
+        return "{\"session\":" + session + ",\"owner\":\"" + owner + "\",";
+    }
 
-        abstract void request(HttpConnection connection, long number) throws IOException;
+    final CompletableFuture<String> send(long caller, String method, String path, String json) {
+        return driver.send(servers.httpPort((int) (caller % Servers.NODES)), method, path, json);
+    }
 
-        /** The connections take turns, and so do the servers. */
-        @Override
-        public CompletionStage<?> operate(long number) throws IOException {
-            HttpConnection connection = idle.remove();
-            try {
-                request(connection, number);
-                return DONE;
-            } finally {
-                idle.add(connection);
-            }
-        }
+    @Override
+    public final CompletionStage<?> operate(long number) throws Exception {
+        return operate(number, number);
+    }
 
-        @Override
-        public boolean isBlocking() {
-            return true;
-        }
-
-        @Override
-        public void close() throws IOException {
-            for (HttpConnection connection : idle) {
-                connection.close();
-            }
-            servers.close();
-        }
+    @Override
+    public final void close() throws IOException {
+        driver.close();
+        servers.close();
     }
 
     /** Takes an exclusive lock and releases it. */
-    public static class LockPairs extends Callers {
+    public static final class LockPairs extends Requests {
         private final String session;
 
         /** Starts the servers and opens a session. */
@@ -75,68 +59,28 @@ public final class Requests {
             this(new Servers());
         }
 
-        /** Opens a session. Closing the contender closes the servers. */
         LockPairs(Servers servers) throws IOException {
             super(servers);
-            try (HttpConnection connection = servers.connect(0)) {
-                session = openSession(connection);
-            }
-        }
-
-        @Override
-        void request(HttpConnection connection, long number) throws IOException {
-            lockAndUnlock(connection, session, "lock-" + number % KEYS, "worker-" + number);
-        }
-    }
-
-    /** Lock pairs through a light driver, for comparisons. Callers stay at their server. */
-    public static final class ComparedPairs implements Contender {
-        private final HttpDriver driver = new HttpDriver();
-        private final Servers servers;
-        private final String session;
-
-        /** Starts the servers and opens a session. */
-        public ComparedPairs() throws IOException, InterruptedException {
-            this(new Servers());
-        }
-
-        ComparedPairs(Servers servers) throws IOException {
-            this.servers = servers;
-            try (HttpConnection connection = servers.connect(0)) {
-                session = openSession(connection);
-            }
-        }
-
-        @Override
-        public CompletionStage<?> operate(long number) {
-            return operate(number, number);
+            session = openSession(servers);
         }
 
         @Override
         public CompletionStage<?> operate(long caller, long number) {
-            int port = servers.httpPort((int) (caller % Servers.NODES));
             String route = "/locks/lock-" + number % KEYS;
-            String holder = "{\"session\":" + session + ",\"owner\":\"worker-" + number + "\",";
-            return driver.post(port, route + "/acquire", holder + "\"mode\":\"exclusive\",\"wait_ms\":30000}")
+            String owner = "worker-" + number;
+            return send(caller, "POST", route + "/acquire", acquire(session, owner))
                     .thenCompose(granted -> {
                         try {
-                            String token = Servers.member("token", granted);
-                            return driver.post(port, route + "/release", holder + "\"token\":" + token + "}");
+                            return send(caller, "POST", route + "/release", release(session, owner, granted));
                         } catch (IOException e) {
                             return CompletableFuture.failedFuture(e);
                         }
                     });
         }
-
-        @Override
-        public void close() throws IOException {
-            driver.close();
-            servers.close();
-        }
     }
 
     /** Reads one key. */
-    public static final class Reads extends Callers {
+    public static final class Reads extends Requests {
         /** Starts the servers and writes the key. */
         public Reads() throws IOException, InterruptedException {
             this(new Servers());
@@ -144,14 +88,12 @@ public final class Requests {
 
         private Reads(Servers servers) throws IOException {
             super(servers);
-            try (HttpConnection connection = servers.connect(0)) {
-                Servers.call(connection, "POST", "/cache/k", "{\"value\":\"v\"}");
-            }
+            servers.call(0, "POST", "/cache/k", "{\"value\":\"v\"}");
         }
 
         @Override
-        void request(HttpConnection connection, long number) throws IOException {
-            Servers.call(connection, "GET", "/cache/k", "");
+        public CompletionStage<?> operate(long caller, long number) {
+            return send(caller, "GET", "/cache/k", "");
         }
     }
 }

@@ -1,10 +1,11 @@
 package io.sinkron.benchmarks.report;
 
 import io.sinkron.benchmarks.LoopbackCluster;
-import io.sinkron.examples.cli.HttpConnection;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.lang.ProcessBuilder.Redirect;
+import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,7 +14,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
@@ -123,8 +123,8 @@ final class Servers implements AutoCloseable {
     private void awaitReady(int node) throws IOException, InterruptedException {
         long begin = System.nanoTime();
         while (true) {
-            try (HttpConnection connection = connect(node)) {
-                call(connection, "GET", "/health/ready", "");
+            try {
+                call(node, "GET", "/health/ready", "");
                 return;
             } catch (IOException notYet) {
                 if (System.nanoTime() - begin > PATIENCE_NANOS || !processes[node].isAlive()) {
@@ -147,23 +147,24 @@ final class Servers implements AutoCloseable {
         return ports.get(node);
     }
 
-    /** Returns a connection to a server. They are counted from 0. */
-    HttpConnection connect(int node) {
-        return new HttpConnection(URI.create("http://127.0.0.1:" + ports.get(node)), Optional.empty());
-    }
-
-    /** Returns the body of a successful answer. */
-    static String call(HttpConnection connection, String method, String path, String json) throws IOException {
-        HttpConnection.Answer answer = connection.exchange(
-                method,
-                path,
-                "Content-Type: application/json\r\n",
-                json.getBytes(StandardCharsets.UTF_8),
-                Duration.ofNanos(PATIENCE_NANOS));
-        if (answer.status() / 100 != 2) {
-            throw new IOException(method + " " + path + ": " + answer.status() + " " + answer.body());
+    /** Calls a server, counted from 0, and returns the body of a successful answer. Loads use {@link HttpDriver}. */
+    String call(int node, String method, String path, String json) throws IOException {
+        var call = (HttpURLConnection)
+                URI.create("http://127.0.0.1:" + httpPort(node) + path).toURL().openConnection();
+        call.setRequestMethod(method);
+        call.setReadTimeout((int) Duration.ofNanos(PATIENCE_NANOS).toMillis());
+        if (!json.isEmpty()) {
+            call.setDoOutput(true);
+            call.getOutputStream().write(json.getBytes(StandardCharsets.UTF_8));
         }
-        return answer.body();
+        int status = call.getResponseCode();
+        try (InputStream in = status < 400 ? call.getInputStream() : call.getErrorStream()) {
+            String body = in == null ? "" : new String(in.readAllBytes(), StandardCharsets.UTF_8);
+            if (status / 100 != 2) {
+                throw new IOException(method + " " + path + ": " + status + " " + body);
+            }
+            return body;
+        }
     }
 
     /** Returns the first member of this name in a JSON object, as JSON. Its value must be a number or a plain string. */
@@ -188,13 +189,11 @@ final class Servers implements AutoCloseable {
 
     /** Returns the leader that the first server knows. */
     int leader() throws IOException {
-        try (HttpConnection connection = connect(0)) {
-            String leader = member("leader", call(connection, "GET", "/cluster", ""));
-            return IntStream.range(0, NODES)
-                    .filter(node -> leader.contains(id(node)))
-                    .findFirst()
-                    .orElseThrow(() -> new IOException("the leader is " + leader));
-        }
+        String leader = member("leader", call(0, "GET", "/cluster", ""));
+        return IntStream.range(0, NODES)
+                .filter(node -> leader.contains(id(node)))
+                .findFirst()
+                .orElseThrow(() -> new IOException("the leader is " + leader));
     }
 
     @Override

@@ -3,7 +3,6 @@ package io.sinkron.benchmarks.report;
 import io.sinkron.Codec;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
-import io.sinkron.examples.cli.HttpConnection;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.queue.MessageQueue;
 import java.io.IOException;
@@ -116,10 +115,8 @@ final class Stability {
     private static long highest(String field, Servers servers) throws IOException {
         long highest = 0;
         for (int node = 0; node < Servers.NODES; node++) {
-            try (HttpConnection connection = servers.connect(node)) {
-                String status = Servers.call(connection, "GET", "/cluster", "");
-                highest = Math.max(highest, Long.parseLong(Servers.member(field, status)));
-            }
+            String status = servers.call(node, "GET", "/cluster", "");
+            highest = Math.max(highest, Long.parseLong(Servers.member(field, status)));
         }
         return highest;
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
 /** Creates the commands' HTTP clients so that they delay neither the start nor the exit of the process. Thread-safe. */
 @NullMarked
 public final class HttpClients {
-    private static final Duration CONNECT = Duration.ofSeconds(5);
+    static final Duration CONNECT = Duration.ofSeconds(5);
 
     /**
      * From this Java version on, an HTTP client inspects its TLS context even for plain HTTP, so a dummy context can't

@@ -86,7 +86,7 @@ final class LoadCommand extends ClientCommand {
             names = "--connections",
             paramLabel = "N",
             defaultValue = "64",
-            description = "The number of connections, each with one request at a time. Default: 64")
+            description = "The most connections, each with one request at a time. Default: 64")
     private int connections;
 
     @Option(names = "--report", paramLabel = "FILE", description = "Writes a page with charts to this file (HTML).")
@@ -116,6 +116,9 @@ final class LoadCommand extends ClientCommand {
         check("--rate", rate, MAX_RATE);
         check("--seconds", seconds, MAX_SECONDS);
         check("--connections", connections, MAX_CONNECTIONS);
+        // The JDK keeps only five idle connections to a server by default, and would close the others after each
+        // request.
+        System.setProperty("http.maxConnections", String.valueOf(connections));
         ApiClient api = client.client();
         api.requireReadyNode();
         for (Service service : Service.values()) {
@@ -180,11 +183,10 @@ final class LoadCommand extends ClientCommand {
         return result;
     }
 
-    /** Sends one request after the other. Each connection has a session of its own, and takes and releases, sends, receives and acknowledges in turn. */
+    /** Sends one request after the other. Each worker has a session of its own, and takes and releases, sends, receives and acknowledges in turn. */
     private final class Worker {
         private final ApiClient api;
         private final int node;
-        private final HttpConnection connection;
         private final SplittableRandom random;
         private String session = "";
         private long keptNanos;
@@ -196,14 +198,13 @@ final class LoadCommand extends ClientCommand {
         Worker(ApiClient api, int number) {
             this.api = api;
             this.node = number;
-            this.connection = api.connection(number);
             this.random = new SplittableRandom(number);
         }
 
         void connect(CountDownLatch connecting) {
             try {
-                connection.open();
-            } catch (IOException unreachable) {
+                call("GET", "/health/live", NOTHING);
+            } catch (CommandFailure unreachable) {
                 // Each request tries again, and counts its failure.
             } finally {
                 connecting.countDown();
@@ -229,11 +230,11 @@ final class LoadCommand extends ClientCommand {
                     forget(service);
                 }
             }
-            try (connection) {
+            try {
                 if (!session.isEmpty()) {
                     call("DELETE", "/sessions/" + session, NOTHING);
                 }
-            } catch (CommandFailure | IOException gone) {
+            } catch (CommandFailure gone) {
                 session = "";
             }
         }
@@ -249,7 +250,7 @@ final class LoadCommand extends ClientCommand {
         }
 
         private JsonNode call(String method, String path, byte[] body) {
-            return api.callOver(connection, method, path, body, PATIENCE);
+            return api.callAt(node, method, path, body, PATIENCE);
         }
 
         private void send(Service service) {
@@ -270,8 +271,8 @@ final class LoadCommand extends ClientCommand {
                 keptNanos = now;
             }
             if (lock.isEmpty()) {
-                // A lock stays held until this connection's next lock request. At a low rate that takes seconds, and
-                // another connection that waited for the same lock would measure this program instead of the server.
+                // A lock stays held until this worker's next lock request. At a low rate that takes seconds, and
+                // another worker that waited for the same lock would measure this program instead of the server.
                 String name = "load-" + node + "-" + random.nextInt(NAMES);
                 byte[] body = JsonWriter.object(w ->
                         w.text("session", session).text("mode", "exclusive").integer("wait_ms", WAIT_MILLIS));
@@ -296,7 +297,7 @@ final class LoadCommand extends ClientCommand {
                 call("POST", queue + "/dequeue", NOTHING)
                         .path("messages")
                         .forEach(message -> receipts.add(message.path("receipt").asText()));
-                // Another connection may have taken the message, and left its own.
+                // Another worker may have taken the message, and left its own.
                 queue = receipts.isEmpty() ? "" : queue;
             } else {
                 call("POST", queue + "/ack", JsonWriter.object(w -> w.texts("receipts", receipts)));

@@ -7,10 +7,14 @@ import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Specification;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,6 +42,18 @@ class LoadCommandTest {
         assertTrue(run(2, "load", "--rate", "0").contains("--rate"));
         assertTrue(run(2, "load", "--mix", "all").contains("--mix"));
         assertTrue(run(1, "load", "--url", "http://127.0.0.1:1").contains("cannot reach"));
+    }
+
+    @Test
+    void anAnswerThatIsNotHttpIsBlamedOnThePort() throws Exception {
+        try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"))) {
+            CompletableFuture<String> said =
+                    CompletableFuture.supplyAsync(() -> run(1, "load", "--url", "127.0.0.1:" + other.getLocalPort()));
+            try (Socket caller = other.accept()) {
+                caller.getOutputStream().write("SSH-2.0-OpenSSH_9.2\r\n".getBytes(StandardCharsets.US_ASCII));
+                assertTrue(said.join().contains("not HTTP; check that --url has the port"), said::join);
+            }
+        }
     }
 
     private static String run(int status, String... arguments) {
