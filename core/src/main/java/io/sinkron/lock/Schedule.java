@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>All processes must arrive at the same times, whenever they ask. So {@code after -> after.plusSeconds(60)} is not a
- * valid schedule: each process would compute different times, and run the job at each of them. A timer logs a warning
- * when it starts with such a rule. Name the zone too, because the machines' default zones may differ.
+ * valid schedule: each process would compute different times, and run the job at each of them. A timer refuses to
+ * start with such a rule. Name the zone too, because the machines' default zones may differ.
  *
  * <p>A timer may call {@link #next} with any time, repeatedly, and while its job runs, but only from one thread at a
  * time.

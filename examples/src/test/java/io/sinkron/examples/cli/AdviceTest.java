@@ -8,7 +8,6 @@ import io.sinkron.Sinkron;
 import io.sinkron.TestAuthority;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Specification;
-import io.sinkron.lock.LockRequest;
 import io.sinkron.transport.netty.NettyTransport;
 import io.sinkron.transport.netty.NettyTransportOptions;
 import io.sinkron.transport.netty.TlsOptions;
@@ -86,9 +85,10 @@ class AdviceTest {
         "lock run nightly backup --config missing.properties, --config",
         "lock run nightly git log -- file, --"
     })
-    void lockRunNamesTheArgumentsThatItKeepsFromTheJob(String line, String taken) {
-        run(line.split(" "));
-        assertTrue(err.startsWith("sinkron: lock run takes " + taken + " for itself"), err);
+    void lockRunRefusesItsOwnOptionsAfterTheCommand(String line, String taken) {
+        assertEquals(2, run(line.split(" ")));
+        assertTrue(err.startsWith("sinkron: lock run can't tell whether " + taken + " is meant for itself"), err);
+        assertTrue(err.contains("NAME -- COMMAND"), err);
     }
 
     @ParameterizedTest
@@ -101,19 +101,18 @@ class AdviceTest {
                 "lock run -- nightly backup --shared",
                 "cache put key value --help"
             })
-    void optionsInTheirPlaceCauseNoWarning(String line) {
+    void optionsInTheirPlaceAreNotRefused(String line) {
         run(line.split(" "));
         assertFalse(err.contains("for itself"), err);
     }
 
     @Test
     @Tag("slow")
-    void lockRunStillTakesItsOptionsAfterTheCommand(@TempDir Path directory) throws Exception {
+    void lockRunPassesOnTheOptionsAfterTheDashes(@TempDir Path directory) throws Exception {
         Path script = Files.writeString(directory.resolve("job.sh"), "exit $((10 + $#))");
         try (LocalNodes nodes = LocalNodes.start(1, new Specification())) {
             url = "http://127.0.0.1:" + nodes.httpPort(0);
-            nodes.library().locks().lock(LockRequest.shared("nightly"));
-            assertEquals(10, run("lock", "run", "--wait-ms", "0", "nightly", "sh", script.toString(), "--shared"));
+            assertEquals(2, run("lock", "run", "--wait-ms", "0", "nightly", "sh", script.toString(), "--shared"));
             assertEquals(1, err.lines().count(), err);
             assertEquals(11, run("lock", "run", "other", "--", "sh", script.toString(), "--shared"));
             assertEquals("", err);

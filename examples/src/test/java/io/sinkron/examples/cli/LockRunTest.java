@@ -234,6 +234,31 @@ class LockRunTest {
     }
 
     @Test
+    void theWholeJobEndsIfOnlyTheWrapperIsKilled() throws Exception {
+        // The command, a child without the mark, and an orphan in a session of its own each report their process id.
+        String sleeper = "echo $$; exec sleep 60";
+        String job = "(setsid sh -c \"$0\" &); env -u " + Job.MARK + " sh -c \"$0\" & exec env -u " + Job.MARK
+                + " sh -c \"$0\"";
+        try (Program program = Program.start(
+                "lock", "run", "--url", url(nodes.httpPort(0)), "killed", "--", "sh", "-c", job, sleeper)) {
+            program.awaitLine(line -> program.out().size() == 3, PATIENCE);
+            List<String> processes = program.out();
+            assertTrue(processes.stream().allMatch(LockRunTest::isRunning));
+            program.signal("KILL");
+            long end = System.nanoTime() + PATIENCE.toNanos();
+            while (processes.stream().anyMatch(LockRunTest::isRunning)) {
+                assertTrue(System.nanoTime() - end < 0, "the job runs on");
+                Thread.sleep(20);
+            }
+        }
+    }
+
+    /** A process that has ended, but that its parent hasn't collected, has no executable. */
+    private static boolean isRunning(String pid) {
+        return Files.exists(Path.of("/proc", pid, "exe"));
+    }
+
+    @Test
     void theFlightRecordersSignalsDoNotReachTheJob() throws Exception {
         try (Program program = signalWithUsr2(Map.of("JAVA_TOOL_OPTIONS", recorderOption()))) {
             // Each signal is handled on a new thread, so the next one could overtake it.

@@ -149,6 +149,49 @@ class SchedulePromisesTest {
     }
 
     @Test
+    void aScheduleWhoseTicksMoveWithTheQuestionIsRefused() {
+        JobTimer.Job job = (due, lock) -> runs.add(due);
+        IllegalArgumentException refused = assertThrows(
+                IllegalArgumentException.class, () -> locks(0).schedule(JOB, after -> after.plusSeconds(2), job));
+        assertTrue(refused.getMessage().contains("Schedule.every"), refused::getMessage);
+        assertThrows(
+                IllegalArgumentException.class,
+                () -> locks(0).scheduleUntilDone(JOB, after -> after.plusSeconds(2), job));
+        locks(0).schedule(JOB, OFTEN, job);
+        three.until(() -> runs.size() == 3);
+        assertEachTickRanOnce();
+    }
+
+    @Test
+    void aSecondTimerOfAJobIsRefusedUntilTheFirstIsClosed() {
+        JobTimer first = locks(0).schedule(JOB, OFTEN, (due, lock) -> {});
+        JobTimer.Job job = (due, lock) -> runs.add(due);
+        LockSession session = three.call(0, locks(0)::openSession);
+        assertThrows(IllegalArgumentException.class, () -> locks(0).schedule(JOB, OFTEN, job));
+        assertThrows(IllegalArgumentException.class, () -> session.scheduleUntilDone(JOB, OFTEN, job));
+        three.run(0, first::close);
+        session.schedule(JOB, OFTEN, job);
+        three.until(() -> runs.size() == 2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aJobMayReplaceItsOwnTimer(boolean isLastTick) {
+        Instant only = Instant.ofEpochMilli(three.host(0).wallMillis() + 500);
+        Schedule schedule = isLastTick ? after -> after.isBefore(only) ? only : null : OFTEN;
+        List<JobTimer> own = new ArrayList<>();
+        own.add(locks(0).schedule(JOB, schedule, (due, lock) -> {
+            if (!isLastTick) {
+                own.get(0).close();
+            }
+            locks(0).schedule(JOB, OFTEN, (later, held) -> runs.add(later));
+        }));
+        three.until(() -> runs.size() == 2);
+        assertEquals(List.of(), findings(0, FindingCode.JOB_FAILED));
+        assertThrows(IllegalArgumentException.class, () -> locks(0).schedule(JOB, OFTEN, (due, lock) -> {}));
+    }
+
+    @Test
     void aScheduleThatEndsOrBreaksEndsItsTimerAndSoDoesASession() {
         assertThrows(IllegalArgumentException.class, () -> locks(0).schedule(JOB, after -> after, (due, lock) -> {}));
         Instant only = Instant.ofEpochMilli(three.host(0).wallMillis() + 500);
