@@ -1,22 +1,30 @@
 package io.sinkron.spring;
 
+import static java.util.concurrent.CompletableFuture.allOf;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Sinkron;
-import io.sinkron.spring.support.Pitfall;
+import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockMode;
+import io.sinkron.lock.LockTimeoutException;
+import io.sinkron.lock.NotHolderException;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.context.annotation.Bean;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -26,7 +34,7 @@ import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** The lock of a method that returns a future ends with that future, even within its caller's transaction. */
+/** The lock of a method that returns a future lasts until that future and its caller's transaction have ended. */
 @Timeout(120)
 class FutureLockInTransactionTest {
     private final DriverManagerDataSource database =
@@ -34,145 +42,108 @@ class FutureLockInTransactionTest {
     private final JdbcTemplate sql = new JdbcTemplate(database);
     private final DataSourceTransactionManager manager = new DataSourceTransactionManager(database);
     private final TransactionTemplate caller = new TransactionTemplate(manager);
-    private final Logs logs = new Logs(Pitfall.TRANSACTION.logger());
+    private final ConfigurableApplicationContext app = Apps.start(manager, Accounts.class);
+    private final Accounts accounts = app.getBean(Accounts.class);
+    private final AtomicInteger running = new AtomicInteger();
+
+    interface Work extends Supplier<CompletableFuture<?>> {}
 
     @EnableTransactionManagement
     static class Accounts {
-        @Autowired
-        JdbcTemplate sql;
+        @WithLock(value = "account", maxWait = "60s")
+        public CompletableFuture<?> plain(Work work) {
+            return work.get();
+        }
 
         @WithLock(value = "account", maxWait = "60s")
         @Transactional
-        public CompletableFuture<?> joining(Runnable work) {
+        public CompletableFuture<?> joining(Work work) {
+            return work.get();
+        }
+
+        @WithLock(value = "account", maxWait = "60s")
+        @Transactional(propagation = Propagation.REQUIRES_NEW, timeoutString = "${timeout:60}")
+        public CompletableFuture<?> inANewTransaction(Work work) {
+            return work.get();
+        }
+
+        @WithLock(value = "account", maxWait = "60s")
+        @Transactional(propagation = Propagation.NOT_SUPPORTED)
+        public CompletableFuture<?> outside(Work work) {
+            return work.get();
+        }
+
+        @WithLock(value = "account", maxWait = "60s", mode = LockMode.SHARED)
+        public CompletableFuture<?> shared(Work work) {
+            return work.get();
+        }
+
+        @WithLock(value = "account", maxWait = "0")
+        public CompletableFuture<?> ifFree() {
+            return completedFuture(null);
+        }
+
+        @WithLock(value = "#p0", maxWait = "60s")
+        public void blocking(String lock, Runnable work) {
             work.run();
-            return completedFuture(null);
-        }
-
-        @WithLock(value = "account", maxWait = "60s")
-        @Transactional
-        public long creditAndReturnAValue() {
-            return credit();
-        }
-
-        @WithLock(value = "account", maxWait = "60s")
-        @Transactional(propagation = Propagation.REQUIRES_NEW)
-        public CompletableFuture<Long> creditInANewTransaction() {
-            return completedFuture(credit());
-        }
-
-        @WithLock("account")
-        @Transactional(propagation = Propagation.REQUIRES_NEW, timeoutString = "${timeout:30}")
-        public CompletableFuture<?> withAPlaceholder() {
-            return completedFuture(null);
-        }
-
-        @WithLock("account")
-        @Transactional(readOnly = true)
-        public CompletableFuture<?> read() {
-            return completedFuture(null);
-        }
-
-        @WithLock("account")
-        public CompletableFuture<?> announce() {
-            return completedFuture(null);
-        }
-
-        @WithLock("account")
-        @Transactional("archive")
-        public CompletableFuture<?> inAnotherDatabase() {
-            return completedFuture(null);
-        }
-
-        private long credit() {
-            long cents = sql.queryForObject("SELECT cents FROM account", Long.class) + 1;
-            sql.update("UPDATE account SET cents = ?", cents);
-            return cents;
-        }
-    }
-
-    static class Archive {
-        @Bean
-        DataSourceTransactionManager archive() {
-            return new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
         }
     }
 
     @AfterEach
-    void close() {
-        logs.close();
-        sql.execute("SHUTDOWN");
-    }
-
-    private ConfigurableApplicationContext start() {
-        return Apps.start(sql, manager, Accounts.class);
-    }
-
-    @Test
-    void aMethodThatJoinsGetsOneWarningAndReleasesItsLockAsUsual() {
-        try (var app = start()) {
-            Accounts accounts = app.getBean(Accounts.class);
-            TransactionTemplate audit = new TransactionTemplate(manager);
-            audit.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
-            caller.executeWithoutResult(status -> {
-                accounts.joining(() -> audit.executeWithoutResult(nested -> {})).join();
-                assertEquals(
-                        1, logs.with("WARN", "Accounts.joining", "REQUIRES_NEW").size(), logs::toString);
-                accounts.joining(() -> {}).join();
-                Apps.await("the release", () -> !Apps.isHeld(app.getBean(Sinkron.class), "account"));
-                assertFalse(status.isCompleted());
-            });
-            assertEquals(1, logs.with().size(), logs::toString);
+    void nothingStaysHeld() {
+        try (app) {
+            Apps.await("the release", () -> !isHeld());
+        } finally {
+            sql.execute("SHUTDOWN");
         }
     }
 
-    @Test
-    void aMethodThatWritesNothingInItsCallersTransactionGetsNone() {
-        try (var app = start()) {
-            Accounts accounts = app.getBean(Accounts.class);
-            accounts.joining(() -> {}).join();
-            caller.executeWithoutResult(status -> accounts.announce().join());
-            caller.executeWithoutResult(status -> accounts.read().join());
-            caller.setReadOnly(true);
-            caller.executeWithoutResult(status -> accounts.joining(() -> {}).join());
-        }
-        caller.setReadOnly(false);
-        try (var app = Apps.start(sql, manager, Accounts.class, Archive.class)) {
-            caller.executeWithoutResult(
-                    status -> app.getBean(Accounts.class).inAnotherDatabase().join());
-        }
-        assertEquals(List.of(), logs.with());
+    private boolean isHeld() {
+        return Apps.isHeld(app.getBean(Sinkron.class), "account");
+    }
+
+    private void inTransaction(Runnable work) {
+        caller.executeWithoutResult(status -> work.run());
+    }
+
+    private CompletableFuture<?> nothing() {
+        return completedFuture(null);
+    }
+
+    /** Returns work that fails if it overlaps with other such work. */
+    private CompletableFuture<?> alone() {
+        assertEquals(1, running.incrementAndGet());
+        return CompletableFuture.runAsync(
+                running::decrementAndGet, CompletableFuture.delayedExecutor(20, TimeUnit.MILLISECONDS));
+    }
+
+    private static Throwable failure(CompletableFuture<?> call) {
+        return call.handle((value, failed) -> failed).join();
     }
 
     @Test
-    void aPlaceholderInTheTransactionsTimeoutFailsNoCall() {
-        try (var app = start()) {
-            Accounts accounts = app.getBean(Accounts.class);
-            caller.executeWithoutResult(status -> accounts.withAPlaceholder().join());
-        }
-        assertEquals(List.of(), logs.with());
-    }
-
-    @Test
-    void bothCuresKeepAllCredits() {
+    void noCreditIsLost() {
         sql.execute("CREATE TABLE account (cents bigint); INSERT INTO account VALUES (0)");
-        try (var app = start()) {
-            Accounts accounts = app.getBean(Accounts.class);
-            assertEquals(100, afterHundredCredits(accounts::creditAndReturnAValue));
-            assertEquals(
-                    100,
-                    afterHundredCredits(() -> accounts.creditInANewTransaction().join()));
-        }
-        assertEquals(List.of(), logs.with());
+        Work credit = () -> completedFuture(sql.update(
+                "UPDATE account SET cents = ?", sql.queryForObject("SELECT cents FROM account", Long.class) + 1));
+        assertEquals(40, afterFortyCalls(() -> accounts.joining(credit).join()));
+        assertEquals(40, afterFortyCalls(() -> accounts.plain(credit).join()));
+        assertEquals(
+                40, afterFortyCalls(() -> accounts.inANewTransaction(credit).join()));
+        assertEquals(
+                80,
+                afterFortyCalls(() ->
+                        allOf(accounts.joining(credit), accounts.plain(credit)).join()));
     }
 
     /** Each caller does a little more work before its commit, during which another one could read the old row. */
-    private long afterHundredCredits(Runnable credit) {
+    private long afterFortyCalls(Runnable credit) {
         sql.update("UPDATE account SET cents = 0");
         Stream.generate(() -> Apps.inThread(() -> {
-                    for (int i = 0; i < 25; i++) {
-                        caller.executeWithoutResult(status -> {
+                    for (int i = 0; i < 10; i++) {
+                        inTransaction(() -> {
                             credit.run();
-                            LockSupport.parkNanos(2_000_000);
+                            LockSupport.parkNanos(5_000_000);
                         });
                     }
                     return true;
@@ -181,5 +152,100 @@ class FutureLockInTransactionTest {
                 .toList()
                 .forEach(CompletableFuture::join);
         return sql.queryForObject("SELECT cents FROM account", Long.class);
+    }
+
+    @Test
+    void theCallersLaterCallsReenterTheLockInTurn() {
+        TransactionTemplate inner = new TransactionTemplate(manager);
+        inner.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
+        Runnable blocking = () -> accounts.blocking("account", () -> alone().join());
+        inTransaction(() -> {
+            List<CompletableFuture<?>> calls = List.of(
+                    accounts.shared(this::alone),
+                    accounts.plain(this::alone),
+                    accounts.shared(this::alone),
+                    inner.execute(status -> accounts.joining(this::alone)),
+                    accounts.outside(this::alone));
+            blocking.run();
+            calls.forEach(CompletableFuture::join);
+        });
+        inTransaction(() -> {
+            blocking.run();
+            var unused = accounts.plain(this::alone);
+        });
+        blocking.run();
+    }
+
+    @Test
+    void aCallThatReentersAKeptLockStillReentersTheLocksAroundIt() {
+        accounts.blocking(
+                "bank",
+                () -> inTransaction(() -> {
+                    accounts.plain(this::nothing).join();
+                    accounts.blocking(
+                            "account", () -> accounts.blocking("bank", () -> accounts.blocking("account", () -> {})));
+                }));
+    }
+
+    @Test
+    void sharedCallsRunTogetherAndAnExclusiveOneTimesOutBehindThem() {
+        inTransaction(() -> {
+            CompletableFuture<Void> gate = new CompletableFuture<>();
+            CompletableFuture<?> first = accounts.shared(() -> gate);
+            accounts.shared(this::nothing).join();
+            assertInstanceOf(LockTimeoutException.class, failure(accounts.ifFree()));
+            gate.complete(null);
+            first.join();
+            accounts.ifFree().join();
+        });
+    }
+
+    @Test
+    void theLockOutlastsAFailureACancelAndTheTransactionButNotTheFuture() {
+        CompletableFuture<Void> gate = new CompletableFuture<>();
+        caller.executeWithoutResult(status -> {
+            assertThrows(ArithmeticException.class, () -> accounts.plain(() -> completedFuture(Math.floorDiv(1, 0))));
+            assertTrue(isHeld());
+            failure(accounts.plain(() -> CompletableFuture.failedFuture(new ArithmeticException())));
+            accounts.plain(() -> gate).cancel(true);
+            status.setRollbackOnly();
+        });
+        assertInstanceOf(LockTimeoutException.class, failure(accounts.ifFree()));
+        gate.complete(null);
+    }
+
+    @Test
+    void anotherThreadCannotTakeTheLockBeforeTheCommit() {
+        inTransaction(() -> assertInstanceOf(
+                LockTimeoutException.class,
+                failure(accounts.plain(this::nothing).thenComposeAsync(done -> accounts.ifFree()))
+                        .getCause()));
+    }
+
+    @Test
+    void aReadOnlyCallerAndAMethodOutsideItsTransactionReleaseEarly() {
+        inTransaction(() -> {
+            accounts.outside(this::nothing).join();
+            accounts.inANewTransaction(this::nothing).join();
+            Apps.await("the release", () -> !isHeld());
+        });
+        caller.setReadOnly(true);
+        inTransaction(() -> {
+            accounts.joining(this::nothing).join();
+            Apps.await("the release", () -> !isHeld());
+        });
+    }
+
+    @Test
+    void aLockThatIsLostAfterItsFutureRollsTheTransactionBack() {
+        assertThrows(
+                NotHolderException.class,
+                () -> inTransaction(() -> {
+                    LockHandle lock = (LockHandle) accounts.plain(() -> completedFuture(CurrentLock.get()))
+                            .join();
+                    app.getBean(Sinkron.class).locks().administration().forceRelease("account");
+                    Apps.await("the holder knows", () -> !lock.isValid());
+                }));
+        assertFalse(isHeld());
     }
 }

@@ -40,6 +40,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -634,6 +635,20 @@ class ReactiveLockTest {
         assertNotEquals(tokens.get(0), next.join());
         assertEquals(1, Set.copyOf(tokens).size());
         assertEquals("5 done, 1 at a time", runs.toString());
+    }
+
+    @Test
+    void concurrentTransactionsWithinALockTakeTurnsUntilTheirCommits() {
+        Overlap runs = new Overlap();
+        AtomicLong committed = new AtomicLong();
+        Supplier<Mono<Long>> read = () -> runs.work(1).then(Mono.fromSupplier(committed::get));
+        Supplier<Mono<Long>> credit = () -> Mono.zip(locked.one("a", read), locked.one("a", read), Math::max)
+                .delayElement(Duration.ofMillis(20))
+                .doOnNext(before -> committed.set(before + 1));
+        locked.many("a", Flux.range(0, 8).flatMap(i -> bank.inTransaction(credit)))
+                .blockLast(PATIENCE);
+        assertEquals(8, committed.get());
+        assertEquals("16 done, 1 at a time", runs.toString());
     }
 
     @Test

@@ -19,6 +19,6 @@ public class Batches {
 
     @WithLock("'account/' + #account")
     public Mono<Void> bookAll(String account, Flux<Long> amounts) {
-        return amounts.concatMap(cents -> bookings.bookInTransaction(account, cents)).then();
+        return amounts.flatMap(cents -> bookings.bookInTransaction(account, cents)).then();
     }
 }

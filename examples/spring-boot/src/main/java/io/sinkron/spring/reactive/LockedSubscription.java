@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -24,7 +25,11 @@ import reactor.util.context.ContextView;
  * <p>Each subscription is a new lock owner, unless it runs within a method that holds the same lock, or within a
  * transaction. It then shares the owner of that {@link Scope}, and first acquires a second lock, its <i>turn</i>, which
  * excludes the scope's other calls for the same lock. Without the turn, those calls could hold the lock concurrently,
- * because a lock is re-entrant for its owner. Thread-safe.
+ * because a lock is re-entrant for its owner.
+ *
+ * <p>A transaction that begins within the method that holds the lock takes that method's turn as a whole, and keeps it
+ * until it ends. Otherwise the next call could read before the commit. The calls within that transaction take its own
+ * turn in addition. Thread-safe.
  */
 @NullMarked
 public final class LockedSubscription {
@@ -32,11 +37,12 @@ public final class LockedSubscription {
     private final LockRequest request;
     private final ContextView context;
     private final @Nullable ReactiveTransaction transaction;
+    private final @Nullable HeldLock enclosing;
     private final @Nullable Scope scope;
     private final String owner;
     private final Hold call = new Hold(this::release);
 
-    /** The locks granted so far: the turn, if this call needs one, and then the method's own lock. */
+    /** The locks granted so far: the turns, if this call needs any, and then the method's own lock. */
     private final List<Hold> grants = new ArrayList<>(2);
 
     private boolean isReleased;
@@ -50,11 +56,11 @@ public final class LockedSubscription {
         this.request = request;
         this.context = context;
         this.transaction = transaction;
-        this.scope = HeldLock.all(context)
-                .filter(enclosing -> enclosing.handle().name().equals(request.lock()))
-                .map(HeldLock::scope)
+        this.enclosing = HeldLock.all(context)
+                .filter(outer -> outer.handle().name().equals(request.lock()))
                 .findFirst()
-                .orElse(transaction == null ? null : transaction.scope());
+                .orElse(null);
+        this.scope = enclosing != null ? enclosing.scope() : transaction != null ? transaction.scope() : null;
         this.owner = scope == null ? Scope.newId() : scope.owner();
     }
 
@@ -91,21 +97,31 @@ public final class LockedSubscription {
     }
 
     private Mono<Grant> acquire() {
+        LockRequest own = request.owner(owner);
         if (scope == null) {
-            return ask(request.owner(owner));
+            return ask(own, null);
         }
         long beganNanos = System.nanoTime();
-        return ask(scope.turn(request)).flatMap(turn -> {
+        UnaryOperator<LockRequest> inTimeLeft = next -> {
             Duration left = request.maxWait().minusNanos(System.nanoTime() - beganNanos);
-            return ask(request.owner(owner).maxWait(left.isNegative() ? Duration.ZERO : left));
-        });
+            return next.maxWait(left.isNegative() ? Duration.ZERO : left);
+        };
+        if (enclosing == null || transaction == null || enclosing.isWithin(transaction.scope())) {
+            return ask(scope.turn(request), null).flatMap(turn -> ask(inTimeLeft.apply(own), null));
+        }
+        Scope inner = transaction.scope();
+        return ask(scope.turn(request).owner(inner.owner()), null)
+                .flatMap(outerTurn -> ask(inTimeLeft.apply(inner.turn(request)), null)
+                        .flatMap(turn -> ask(inTimeLeft.apply(own), outerTurn.hold())));
     }
 
     /**
      * Requests a lock. The grant is recorded for release before it is emitted, because Reactor drops a value that is
      * emitted during a cancel, and the lock would then never be released.
+     *
+     * @param along an earlier grant that must last as long as this one, if any
      */
-    private Mono<Grant> ask(LockRequest wanted) {
+    private Mono<Grant> ask(LockRequest wanted, @Nullable Hold along) {
         return Mono.create(sink -> {
             CompletableFuture<LockHandle> asked = locks.lockAsync(wanted);
             sink.onCancel(() -> asked.cancel(false));
@@ -114,7 +130,9 @@ public final class LockedSubscription {
                     sink.error(Futures.cause(failure));
                     return;
                 }
-                Hold hold = new Hold(handle::closeAsync);
+                Hold hold = along != null && along.enter()
+                        ? new Hold(() -> CompletableFuture.allOf(handle.closeAsync(), along.leave()))
+                        : new Hold(handle::closeAsync);
                 if (note(hold)) {
                     sink.success(new Grant(handle, hold));
                 } else {
@@ -137,8 +155,8 @@ public final class LockedSubscription {
                 null,
                 HeldLock.innermost(context).orElse(null));
         if (transaction != null) {
-            // The caller's transaction keeps the method's lock until it ends. It doesn't keep the turn, because the
-            // next locked call in that transaction must acquire the turn.
+            // The caller's transaction keeps the method's lock until it ends. It doesn't keep its own turn,
+            // because its next locked call must acquire that.
             transaction.keep(lock, grant.hold());
         }
         return lock;
