@@ -79,6 +79,24 @@ class NodeTest {
         refused("redis.prefix:", "redis.uri=redis://localhost", "redis.prefix={}");
     }
 
+    @Test
+    void aMemberOutsideLoopbackNeedsTlsUnlessItIsInsecure() throws IOException {
+        int port = FreePorts.next();
+        String members = "members=a=127.0.0.1:" + port;
+        String bind = "bind=0.0.0.0:" + port;
+        String message = assertThrows(
+                        IOException.class,
+                        () -> start("node=a", "volatile-log=true", members, bind)
+                                .close())
+                .getMessage();
+        assertTrue(message.contains("sinkron.tls") && message.contains("sinkron.insecure=true"), message);
+        try (Sinkron member = start("node=a", "volatile-log=true", members, bind, "insecure=true");
+                Sinkron client = start("servers=127.0.0.1:" + port);
+                LockHandle lock = client.locks().lock("a", Apps.PATIENCE)) {
+            assertTrue(member.locks().tryLock(lock.name()).isEmpty());
+        }
+    }
+
     @EnableCaching
     static class Caching {}
 

@@ -1,6 +1,7 @@
 package io.sinkron.examples.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -44,6 +45,14 @@ class DockerFilesTest {
         JsonNode environment = DockerFiles.compose().get("x-environment");
         assertEquals("0.0.0.0:7401", environment.path("SINKRON_BIND").asText());
         assertEquals("0.0.0.0:8081", environment.path("SINKRON_HTTP").asText());
+    }
+
+    @Test
+    void composeIsInsecureAndTheImageIsNot() throws IOException {
+        assertEquals(
+                "true",
+                DockerFiles.compose().at("/x-environment/SINKRON_INSECURE").asText());
+        assertFalse(DockerFiles.environment().containsKey("SINKRON_INSECURE"));
     }
 
     @Test

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Three servers of a release get the present code one by one under load, return to the release, and get the
- * present code for good.
+ * present code for good. Those of the latest release are an open cluster, with {@code SINKRON_INSECURE=true}.
  */
 @Tag("slow")
 @Tag("compatibility")
@@ -71,7 +71,9 @@ class RollingUpgradeTest {
     }
 
     private void rollOutTwice(Release release, List<String> options) throws Exception {
-        try (ServerProcesses started = new ServerProcesses(directory, release.code(), options)) {
+        try (ServerProcesses started = release == Release.LATEST
+                ? ServerProcesses.open(directory, release.code(), options)
+                : new ServerProcesses(directory, release.code(), options)) {
             servers = started;
             List<ApiCaller> nodes = IntStream.range(0, ServerProcesses.COUNT)
                     .mapToObj(servers::node)

@@ -34,23 +34,42 @@ final class ServerProcesses implements AutoCloseable {
         /** The command that starts a program there. */
         List<String> command(int index);
 
+        /** Returns the address on which a node listens. */
+        default String bindAddress(int index) {
+            return address(index);
+        }
+
         /** Returns the port at which the others reach a node that listens on this one. */
         default int publicPort(int index, int port) throws IOException {
             return port;
         }
     }
 
-    private static final Hosts LOOPBACK = new Hosts() {
+    /** Nodes on this machine, which are called on loopback wherever they listen. */
+    private record ThisMachine(String bind) implements Hosts {
         @Override
         public String address(int index) {
             return "127.0.0.1";
         }
 
         @Override
+        public String bindAddress(int index) {
+            return bind;
+        }
+
+        @Override
         public List<String> command(int index) {
             return List.of();
         }
-    };
+    }
+
+    private static final Hosts LOOPBACK = new ThisMachine("127.0.0.1");
+
+    /** Starts all as in containers, on the wildcard address without TLS or tokens, and waits until they serve. */
+    static ServerProcesses open(Path directory, List<String> code, List<String> options)
+            throws IOException, InterruptedException {
+        return new ServerProcesses(directory, new ThisMachine("0.0.0.0"), code, options);
+    }
 
     /** Starts all on loopback and waits until they serve. */
     ServerProcesses(Path directory) throws IOException, InterruptedException {
@@ -105,15 +124,15 @@ final class ServerProcesses implements AutoCloseable {
                 "--peers",
                 peers.toString(),
                 "--http",
-                hosts.address(index) + ":" + ports.get(COUNT + index),
+                hosts.bindAddress(index) + ":" + ports.get(COUNT + index),
                 "--data-dir",
                 directory.resolve(id(index)).toString()));
-        if (hosts.publicPort(index, ports.get(index)) != ports.get(index)) {
-            arguments.addAll(List.of("--bind", hosts.address(index) + ":" + ports.get(index)));
-        }
+        arguments.addAll(List.of("--bind", hosts.bindAddress(index) + ":" + ports.get(index)));
         arguments.addAll(options);
-        return Program.start(
-                hosts.command(index), code, Map.of("SINKRON_LOG_LEVEL", "INFO"), arguments.toArray(String[]::new));
+        // A variable, because the releases before 2.0.0 refuse the option.
+        String insecure = Boolean.toString(!hosts.bindAddress(index).startsWith("127."));
+        Map<String, String> environment = Map.of("SINKRON_LOG_LEVEL", "INFO", "SINKRON_INSECURE", insecure);
+        return Program.start(hosts.command(index), code, environment, arguments.toArray(String[]::new));
     }
 
     static String id(int index) {
