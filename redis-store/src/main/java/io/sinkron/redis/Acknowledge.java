@@ -8,14 +8,25 @@ import java.util.regex.Pattern;
 /**
  * When a write to Redis counts as done. A call that isn't acknowledged so in time fails as "maybe applied".
  *
- * <p>Beyond {@link #MEMORY}, a Redis whose settings contradict the promise is refused: when the stores are opened, and as a new primary.
+ * <p>With {@link #FSYNCED} or {@link #replicated}, a Redis whose settings contradict the promise is refused: when the stores are opened, and as a new primary.
  *
  * @param isFsynced whether the append-only file of the primary must be on its disk
  * @param replicas how many replicas must have the write, from 0 to 10
+ * @param acceptsLoss whether the stores may be opened with a Redis that can lose all messages
  */
-public record Acknowledge(boolean isFsynced, int replicas) {
-    /** The primary has the write in memory. Its own settings decide which writes a crash may lose. */
-    public static final Acknowledge MEMORY = new Acknowledge(false, 0);
+public record Acknowledge(boolean isFsynced, int replicas, boolean acceptsLoss) {
+    /**
+     * The default: the primary has the write, and keeps it in an append-only file. Its {@code appendfsync} decides how
+     * many of the last writes a crash may lose.
+     *
+     * <p>The stores refuse to open if Redis has no append-only file, if it has an {@code allkeys-*} eviction policy, or
+     * if its user {@code default} may not write and a restart would therefore drop the writes. Settings that change
+     * later, for example in a failover, are only reported as findings.
+     */
+    public static final Acknowledge PERSISTED = new Acknowledge(false, 0);
+
+    /** The primary has the write in memory. Accepts any Redis, even one that loses all messages when it restarts. */
+    public static final Acknowledge MEMORY = new Acknowledge(false, 0, true);
 
     /** The primary has it on its disk: needs {@code appendonly yes}, and {@code appendfsync always} or Redis 8. */
     public static final Acknowledge FSYNCED = new Acknowledge(true, 0);
@@ -28,6 +39,7 @@ public record Acknowledge(boolean isFsynced, int replicas) {
      *
      * @param isFsynced whether the append-only file of the primary must be on its disk
      * @param replicas how many replicas must have the write, from 0 to 10
+     * @param acceptsLoss whether the stores may be opened with a Redis that can lose all messages
      * @throws IllegalArgumentException for a number of replicas out of its range
      */
     public Acknowledge {
@@ -35,6 +47,17 @@ public record Acknowledge(boolean isFsynced, int replicas) {
             throw new IllegalArgumentException(
                     "the number of Redis replicas is " + replicas + ", but must be between 0 and " + MAX_REPLICAS);
         }
+    }
+
+    /**
+     * Creates a guarantee that refuses a Redis that can lose all messages.
+     *
+     * @param isFsynced whether the append-only file of the primary must be on its disk
+     * @param replicas how many replicas must have the write, from 0 to 10
+     * @throws IllegalArgumentException for a number of replicas out of its range
+     */
+    public Acknowledge(boolean isFsynced, int replicas) {
+        this(isFsynced, replicas, false);
     }
 
     /**
@@ -52,13 +75,13 @@ public record Acknowledge(boolean isFsynced, int replicas) {
         return new Acknowledge(false, replicas);
     }
 
-    /** Whether it is more than {@link #MEMORY}. */
+    /** Whether a write waits for replicas or the disk. */
     boolean isStrict() {
         return isFsynced || replicas > 0;
     }
 
     /**
-     * Reads {@code memory}, {@code replicated(2)} or {@code fsynced} from the parameter {@code acknowledge} of a URI.
+     * Reads {@code persisted}, {@code memory}, {@code replicated(2)} or {@code fsynced} from the parameter {@code acknowledge} of a URI.
      *
      * @param otherwise for a URI without it
      * @throws IllegalArgumentException for another text
@@ -70,14 +93,16 @@ public record Acknowledge(boolean isFsynced, int replicas) {
         }
         String text = parameter.get().toLowerCase(Locale.ROOT);
         Matcher replicated = REPLICATED.matcher(text);
-        if (text.equals("memory")) {
+        if (text.equals("persisted")) {
+            return PERSISTED;
+        } else if (text.equals("memory")) {
             return MEMORY;
         } else if (text.equals("fsynced")) {
             return FSYNCED;
         } else if (replicated.matches()) {
             return replicated(Integer.parseInt(replicated.group(1)));
         }
-        throw new IllegalArgumentException(
-                "acknowledge is '" + text + "', but must be memory, replicated(1) to replicated(10), or fsynced");
+        throw new IllegalArgumentException("acknowledge is '" + text
+                + "', but must be persisted, memory, replicated(1) to replicated(10), or fsynced");
     }
 }

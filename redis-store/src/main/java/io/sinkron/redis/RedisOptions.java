@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  * @param maxBatchOperations the most operations in one script call, as other callers wait that long; 1 to 1 000; 128, below a millisecond
  * @param maxBatchBytes the most bytes of arguments in one script call, unless one operation alone is longer; 1 KiB to 64 MiB; 256 KiB
  * @param connections over how many connections the queues are spread; 1 to 64; 1, which is enough unless replicas or disks are waited for
- * @param acknowledge when a write counts as done; {@link Acknowledge#MEMORY}
+ * @param acknowledge when a write counts as done; {@link Acknowledge#PERSISTED}
  * @param acknowledgeTimeout how long to wait for replicas and disks, less than {@code commandTimeout}; then the call fails as "maybe applied"; 1 s
  * @param absentLifetime how long the cache's memory remembers a key that was deleted or has expired, longer than idempotency keys live; 11 min to 365 days;
  *     15 min
@@ -42,7 +42,7 @@ public record RedisOptions(
             128,
             256 << 10,
             1,
-            Acknowledge.MEMORY,
+            Acknowledge.PERSISTED,
             Duration.ofSeconds(1),
             Duration.ofMinutes(15));
 

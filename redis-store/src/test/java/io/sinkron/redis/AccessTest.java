@@ -58,7 +58,7 @@ class AccessTest {
             String uri = uri(redis, DocumentedUser.CREDENTIALS);
             assertRefused(uri + "?acknowledge=fsynced", "does not show appendfsync");
             redis.command("ACL", "SETUSER", "sinkron", "+select", "+wait", "+config|get");
-            RedisOptions both = RedisOptions.DEFAULT.withAcknowledge(new Acknowledge(true, 1), Duration.ofSeconds(1));
+            RedisOptions both = RedisProcess.OPTIONS.withAcknowledge(new Acknowledge(true, 1), Duration.ofSeconds(1));
             try (RedisStores stores = RedisStores.connect(uri + "/1", both)) {
                 assertServes(stores);
             }
@@ -105,7 +105,7 @@ class AccessTest {
     void aNodeRepeatsTheRefusalOfRedisInErrorsAndReadiness(@TempDir Path directory) throws Exception {
         try (RedisProcess redis = RedisProcess.startBinary(RedisProcess.required())) {
             DocumentedUser.create(redis, "sinkron");
-            RedisStores stores = RedisStores.connect(uri(redis, DocumentedUser.CREDENTIALS), RedisOptions.DEFAULT);
+            RedisStores stores = RedisStores.connect(uri(redis, DocumentedUser.CREDENTIALS), RedisProcess.OPTIONS);
             try (Sinkron node = Sinkron.builder()
                     .node("n1")
                     .dataDirectory(directory)

@@ -158,6 +158,7 @@ class AcknowledgeTest {
         assertEquals(
                 Acknowledge.replicated(2),
                 Acknowledge.in("redis://h?timeout=1s&acknowledge=replicated(2)", Acknowledge.MEMORY));
+        assertEquals(Acknowledge.PERSISTED, Acknowledge.in("redis://h?acknowledge=persisted", Acknowledge.MEMORY));
         assertEquals(Acknowledge.FSYNCED, Acknowledge.in("redis://h", Acknowledge.FSYNCED));
         for (String wrong : List.of("disk", "replicated(0)", "replicated(11)", "")) {
             assertThrows(

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Timeout;
 class CallersThreadTest {
     @Test
     void theThreadThatConnectsAndClosesKeepsNothingOfNetty() throws Exception {
-        RedisOptions options = RedisOptions.DEFAULT.withPrefix("caller-" + UUID.randomUUID());
+        RedisOptions options = RedisProcess.OPTIONS.withPrefix("caller-" + UUID.randomUUID());
         FutureTask<Object> deployment = new FutureTask<>(() -> {
             RedisStores.connect(SharedRedis.uri(), options).close();
             try (RedisStores stores = RedisStores.connect(SharedRedis.uri(), options);

@@ -28,10 +28,10 @@ class ClusterFailOverTest {
 
     @Test
     void theConnectionStaysOpenWhileTheSlotOfTheOwnerKeyMoves() throws Exception {
-        String ownerKey = RedisOptions.DEFAULT.prefix() + ":cluster";
+        String ownerKey = RedisProcess.OPTIONS.prefix() + ":cluster";
         try (ClusterProcesses cluster = new ClusterProcesses()) {
             cluster.nodes().forEach(node -> DocumentedUser.create(node, "sinkron"));
-            try (RedisStores stores = RedisStores.connect(uri(cluster, 0, 1, 2), RedisOptions.DEFAULT);
+            try (RedisStores stores = RedisStores.connect(uri(cluster, 0, 1, 2), RedisProcess.OPTIONS);
                     TestLog log = new TestLog(RedisChannel.class.getName(), Level.INFO)) {
                 assertServes(stores);
                 RedisProcess source = cluster.node(cluster.nodeOf(ownerKey));
@@ -55,8 +55,8 @@ class ClusterFailOverTest {
         try (ClusterProcesses cluster = new ClusterProcesses()) {
             cluster.addReplicas();
             cluster.nodes().forEach(node -> DocumentedUser.create(node, "sinkron"));
-            try (RedisStores all = RedisStores.connect(uri(cluster, 0, 1, 2), RedisOptions.DEFAULT);
-                    RedisStores one = RedisStores.connect(uri(cluster, 0), RedisOptions.DEFAULT)) {
+            try (RedisStores all = RedisStores.connect(uri(cluster, 0, 1, 2), RedisProcess.OPTIONS);
+                    RedisStores one = RedisStores.connect(uri(cluster, 0), RedisProcess.OPTIONS)) {
                 assertServes(all);
                 cluster.nodes().forEach(DocumentedUser::assertNothingDenied);
 

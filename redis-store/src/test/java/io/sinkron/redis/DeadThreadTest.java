@@ -25,7 +25,7 @@ class DeadThreadTest {
         // Netty survives an error in a task only if it can log it.
         try (TestLog log = new TestLog("ROOT", Level.WARN);
                 RedisStores stores = RedisStores.connect(
-                        SharedRedis.uri(), RedisOptions.DEFAULT.withPrefix("dead-" + UUID.randomUUID()));
+                        SharedRedis.uri(), RedisProcess.OPTIONS.withPrefix("dead-" + UUID.randomUUID()));
                 Sinkron node = Sinkron.builder()
                         .node("n1")
                         .volatileLog()

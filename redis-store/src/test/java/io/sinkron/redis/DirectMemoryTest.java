@@ -68,7 +68,7 @@ class DirectMemoryTest {
             AtomicLong nanos = new AtomicLong();
             try (RedisStores stores = RedisStores.connect(
                     arguments[0],
-                    RedisOptions.DEFAULT.withTimeouts(PATIENCE, PATIENCE),
+                    RedisProcess.OPTIONS.withTimeouts(PATIENCE, PATIENCE),
                     RedisStores.Parts.real().withNanos(nanos::get))) {
                 QueueStore store = stores.queueStore();
                 assertServes(stores);

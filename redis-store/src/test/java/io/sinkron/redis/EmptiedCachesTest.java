@@ -35,7 +35,7 @@ class EmptiedCachesTest {
     @BeforeEach
     void start() throws Exception {
         redis = RedisProcess.start("maxmemory-policy", "noeviction");
-        RedisStores stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT);
+        RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS);
         memory = stores.memoryStore();
         node = Sinkron.builder()
                 .node("n1")

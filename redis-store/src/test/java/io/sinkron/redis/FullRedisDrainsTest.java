@@ -37,7 +37,7 @@ class FullRedisDrainsTest {
     @Test
     void endedEntriesMakeRoomForUnsavedValuesAndForMessages() throws Exception {
         try (RedisProcess redis = RedisProcess.start("maxmemory-policy", "noeviction");
-                RedisStores stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT);
+                RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS);
                 Sinkron node = Sinkron.builder()
                         .node("n1")
                         .volatileLog()

@@ -90,7 +90,7 @@ class IdExpiryTest {
 
     private QueueStore connect() throws IOException {
         stores = RedisStores.connect(
-                redis.uri(), RedisOptions.DEFAULT, RedisStores.Parts.real().withClock(clock));
+                redis.uri(), RedisProcess.OPTIONS, RedisStores.Parts.real().withClock(clock));
         stores.queueStore().featureLevel(FeatureLevel.V2);
         return stores.queueStore();
     }

@@ -28,10 +28,10 @@ class KeyOwnerTest {
     @Test
     void theFirstClusterOwnsThePrefixAndOthersAreRefused() throws Exception {
         String prefix = "owner-" + UUID.randomUUID();
-        try (RedisStores stores = RedisStores.connect(SharedRedis.uri(), RedisOptions.DEFAULT.withPrefix(prefix));
-                RedisStores other = RedisStores.connect(SharedRedis.uri(), RedisOptions.DEFAULT.withPrefix(prefix));
+        try (RedisStores stores = RedisStores.connect(SharedRedis.uri(), RedisProcess.OPTIONS.withPrefix(prefix));
+                RedisStores other = RedisStores.connect(SharedRedis.uri(), RedisProcess.OPTIONS.withPrefix(prefix));
                 RedisStores apart =
-                        RedisStores.connect(SharedRedis.uri(), RedisOptions.DEFAULT.withPrefix(prefix + "-2"))) {
+                        RedisStores.connect(SharedRedis.uri(), RedisProcess.OPTIONS.withPrefix(prefix + "-2"))) {
             await(stores.queueStore().belongsTo(OURS));
             await(stores.memoryStore().belongsTo(OURS));
             await(other.queueStore().belongsTo(OURS));
@@ -47,7 +47,7 @@ class KeyOwnerTest {
     @Test
     void keysInAnotherFormatAreRefused() throws Exception {
         String prefix = "format-" + UUID.randomUUID();
-        try (RedisStores stores = RedisStores.connect(SharedRedis.uri(), RedisOptions.DEFAULT.withPrefix(prefix));
+        try (RedisStores stores = RedisStores.connect(SharedRedis.uri(), RedisProcess.OPTIONS.withPrefix(prefix));
                 RedisClient client = RedisClient.create(SharedRedis.uri())) {
             client.connect().sync().set(prefix + ":cluster", "abc 4");
             StoreException refusal = failureOf(stores.queueStore().belongsTo(OURS));
@@ -61,8 +61,8 @@ class KeyOwnerTest {
     @Test
     void aRedisThatLostAllKeysIsClaimedAgainBeforeAnythingIsStored() throws Exception {
         try (RedisProcess redis = RedisProcess.start();
-                RedisStores stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT);
-                RedisStores other = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
+                RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS);
+                RedisStores other = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {
             await(stores.queueStore().belongsTo(OURS));
             await(stores.memoryStore().belongsTo(OURS));
             run(stores.queueStore(), "q", new QueueOp.Claim(), StoreCalls.enqueue("lost"));
@@ -86,7 +86,7 @@ class KeyOwnerTest {
     void ownKeysOfTheFormatBeforeAreMarkedSoThatEarlierBuildsLeaveThem() throws Exception {
         String prefix = "test-" + UUID.randomUUID();
         SharedRedis.process().command("SET", prefix + ":cluster", "abc 2 77");
-        try (RedisStores stores = RedisStores.connect(SharedRedis.uri(), RedisOptions.DEFAULT.withPrefix(prefix))) {
+        try (RedisStores stores = RedisStores.connect(SharedRedis.uri(), RedisProcess.OPTIONS.withPrefix(prefix))) {
             failureOf(stores.queueStore().belongsTo(THEIRS));
             assertEquals("$8\r\nabc 2 77\r\n", SharedRedis.process().command("GET", prefix + ":cluster"));
             await(stores.queueStore().belongsTo(OURS));
@@ -97,7 +97,7 @@ class KeyOwnerTest {
     @Test
     void aPrefixThatAnotherClusterTookAfterALossIsLeftToIt() throws Exception {
         try (RedisProcess redis = RedisProcess.start();
-                RedisStores stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
+                RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {
             await(stores.queueStore().belongsTo(OURS));
             run(stores.queueStore(), "q", new QueueOp.Claim());
             redis.command("FLUSHALL");

@@ -31,7 +31,7 @@ class KeysPromisesTest {
                 .node("n1")
                 .volatileLog()
                 .queueStore(
-                        RedisStores.connect(redis.uri(), RedisOptions.DEFAULT).queueStore())
+                        RedisStores.connect(redis.uri(), RedisProcess.OPTIONS).queueStore())
                 .start();
     }
 

@@ -72,7 +72,7 @@ class LongOperationsTest {
         try (RedisProcess redis = RedisProcess.start();
                 RedisStores stores = RedisStores.connect(
                         redis.uri(),
-                        RedisOptions.DEFAULT,
+                        RedisProcess.OPTIONS,
                         RedisStores.Parts.real().withClock(clock))) {
             QueueStore store = stores.queueStore();
             run(store, QUEUE, new QueueOp.Claim());
@@ -101,7 +101,7 @@ class LongOperationsTest {
         try (RedisProcess redis = RedisProcess.start();
                 RedisStores stores = RedisStores.connect(
                         redis.uri(),
-                        RedisOptions.DEFAULT,
+                        RedisProcess.OPTIONS,
                         RedisStores.Parts.real().withBudget(1))) {
             QueueStore store = stores.queueStore();
             List<String> receipts = deliveredFromGroups(store, 70);
@@ -123,7 +123,7 @@ class LongOperationsTest {
     @Test
     void manyAcksOfGroupsStayWithinTheBudget() throws Exception {
         try (RedisProcess redis = RedisProcess.start();
-                RedisStores stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
+                RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {
             QueueStore store = stores.queueStore();
             QueueOp[] acks = deliveredFromGroups(store, 120).stream()
                     .map(receipt -> new QueueOp.Ack(List.of(receipt)))
@@ -154,7 +154,7 @@ class LongOperationsTest {
         try (RedisProcess redis = RedisProcess.start();
                 RedisStores stores = RedisStores.connect(
                         redis.uri(),
-                        RedisOptions.DEFAULT,
+                        RedisProcess.OPTIONS,
                         RedisStores.Parts.real().withClock(clock))) {
             QueueStore store = stores.queueStore();
             List<NewMessage> messages = new ArrayList<>(enqueue(0, 700).messages());
@@ -179,7 +179,7 @@ class LongOperationsTest {
         try (RedisProcess redis = RedisProcess.start();
                 RedisStores stores = RedisStores.connect(
                         redis.uri(),
-                        RedisOptions.DEFAULT,
+                        RedisProcess.OPTIONS,
                         RedisStores.Parts.real().withClock(clock))) {
             QueueStore store = stores.queueStore();
             run(store, QUEUE, new QueueOp.Claim(), StoreCalls.enqueue("first"));
@@ -225,9 +225,9 @@ class LongOperationsTest {
                 TcpProxy proxy = new TcpProxy(redis);
                 RedisStores stores = RedisStores.connect(
                         proxy.uri(),
-                        RedisOptions.DEFAULT,
+                        RedisProcess.OPTIONS,
                         RedisStores.Parts.real().withBudget(60));
-                RedisStores successor = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
+                RedisStores successor = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {
             List<QueueOp> operations = List.of(
                     new QueueOp.Receive(messages, 0, "c", StoreCalls.nonce()),
                     new QueueOp.ReturnConsumer("held"),
@@ -259,7 +259,7 @@ class LongOperationsTest {
         int messages = 100;
         try (RedisProcess redis = RedisProcess.start();
                 TcpProxy proxy = new TcpProxy(redis);
-                RedisStores stores = RedisStores.connect(proxy.uri(), RedisOptions.DEFAULT)) {
+                RedisStores stores = RedisStores.connect(proxy.uri(), RedisProcess.OPTIONS)) {
             QueueStore store = stores.queueStore();
             List<Long> stored = new ArrayList<>();
             for (int part = 1; part <= 4; part++) {
@@ -288,7 +288,7 @@ class LongOperationsTest {
                 return "";
             };
             try (RedisStores stores = RedisStores.connect(
-                    redis.uri(), RedisOptions.DEFAULT, RedisStores.Parts.real().withClock(clock))) {
+                    redis.uri(), RedisProcess.OPTIONS, RedisStores.Parts.real().withClock(clock))) {
                 QueueStore store = stores.queueStore();
                 run(store, QUEUE, new QueueOp.Claim(), StoreCalls.enqueue("first"));
                 String failure = StoreCalls.failureOf(store.execute(QUEUE, EPOCH, List.of(enqueue(0, 100))))

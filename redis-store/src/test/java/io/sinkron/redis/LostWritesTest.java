@@ -54,7 +54,7 @@ class LostWritesTest {
             String acknowledge, List<String> settings, int forceMillis, boolean needsWaitAof, Fault fault, Lost lost) {
         /** Redis holds back what comes during a force, however short it is. So the last message must not meet one. */
         boolean endsBetweenForces() {
-            return acknowledge.equals("memory") && settings.contains("everysec") && lost == Lost.NOTHING;
+            return acknowledge.equals("persisted") && settings.contains("everysec") && lost == Lost.NOTHING;
         }
 
         @Override
@@ -95,9 +95,9 @@ class LostWritesTest {
         List<String> always = List.of("appendonly", "yes", "appendfsync", "always");
         List<Cell> cells = new ArrayList<>();
         cells.addAll(row("memory", noFile, 0, false, Lost.ALL, Lost.ALL, Lost.THE_LAST));
-        cells.addAll(row("memory", everySecond, 0, false, Lost.NOTHING, null, Lost.THE_LAST));
-        cells.addAll(row("memory", everySecond, SLOW_DISK_MILLIS, false, Lost.THE_LAST, Lost.THE_LAST, null));
-        cells.addAll(row("memory", always, 0, false, Lost.NOTHING, Lost.NOTHING, Lost.THE_LAST));
+        cells.addAll(row("persisted", everySecond, 0, false, Lost.NOTHING, null, Lost.THE_LAST));
+        cells.addAll(row("persisted", everySecond, SLOW_DISK_MILLIS, false, Lost.THE_LAST, Lost.THE_LAST, null));
+        cells.addAll(row("persisted", always, 0, false, Lost.NOTHING, Lost.NOTHING, Lost.THE_LAST));
         cells.addAll(row("replicated(1)", noFile, 0, false, null, null, Lost.NOTHING));
         cells.addAll(row("fsynced", always, 0, false, Lost.NOTHING, Lost.NOTHING, Lost.THE_LAST));
         cells.addAll(row("fsynced", everySecond, 0, true, Lost.NOTHING, Lost.NOTHING, Lost.THE_LAST));
@@ -131,7 +131,7 @@ class LostWritesTest {
                 notes.toString(),
                 "FORCE_MILLIS",
                 Integer.toString(cell.forceMillis()));
-        RedisOptions options = RedisOptions.DEFAULT.withTimeouts(PATIENCE, PATIENCE);
+        RedisOptions options = RedisProcess.OPTIONS.withTimeouts(PATIENCE, PATIENCE);
         int messages = cell.needsWaitAof() ? 3 : MESSAGES; // each of them takes a second
         try (RedisProcess redis = RedisProcess.startWith(
                         environment, binary, cell.settings().toArray(String[]::new));

@@ -23,7 +23,7 @@ class ManagedRedisTest {
     @Test
     void evictionAndPersistenceAreReadFromInfo() throws Exception {
         try (RedisProcess redis = withoutConfig("maxmemory-policy", "allkeys-lru");
-                RedisStores stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
+                RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {
             List<String> warnings = stores.durabilityWarnings();
             assertEquals(2, warnings.size(), warnings::toString);
             assertTrue(warnings.get(0).contains("appendonly no"), warnings::toString);

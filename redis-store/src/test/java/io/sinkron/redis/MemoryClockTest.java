@@ -30,7 +30,7 @@ class MemoryClockTest {
         long clusterMillis = System.currentTimeMillis() + Duration.ofDays(days).toMillis();
         Bytes key = Bytes.utf8("k");
         MemoryValue value = new MemoryValue(1, false, Bytes.utf8("v"), clusterMillis + LIFE_MILLIS, List.of());
-        try (RedisStores stores = RedisStores.connect(SharedRedis.uri(), RedisOptions.DEFAULT.withPrefix(prefix))) {
+        try (RedisStores stores = RedisStores.connect(SharedRedis.uri(), RedisProcess.OPTIONS.withPrefix(prefix))) {
             MemoryStore memory = stores.memoryStore();
             await(memory.execute(List.of(new MemoryOp.GetFenced(key, 1)), clusterMillis));
             await(memory.upkeep(SURVEY));
@@ -38,7 +38,7 @@ class MemoryClockTest {
             String left = SharedRedis.process().command("PTTL", prefix + ":mem:k");
             long kept = LIFE_MILLIS
                     + LIFE_MILLIS / 8
-                    + RedisOptions.DEFAULT.absentLifetime().toMillis();
+                    + RedisProcess.OPTIONS.absentLifetime().toMillis();
             long used = kept - Long.parseLong(left.substring(1).trim());
             assertTrue(used >= 0 && used < 60_000, left);
             MemoryUsage usage = await(memory.upkeep(SURVEY));
@@ -58,7 +58,7 @@ class MemoryClockTest {
         List<MemoryOp> read = List.of(new MemoryOp.GetFenced(key, 1));
         MemoryValue.RecentWrite mark = new MemoryValue.RecentWrite("@client", 1, 6, false, clusterMillis);
         MemoryValue evicted = new MemoryValue(7, true, MemoryValue.EVICTED, 0, List.of(mark));
-        try (RedisStores stores = RedisStores.connect(SharedRedis.uri(), RedisOptions.DEFAULT.withPrefix(prefix))) {
+        try (RedisStores stores = RedisStores.connect(SharedRedis.uri(), RedisProcess.OPTIONS.withPrefix(prefix))) {
             MemoryStore memory = stores.memoryStore();
             await(memory.execute(read, clusterMillis));
             await(memory.upkeep(SURVEY));

@@ -57,7 +57,7 @@ final class ModelledStores implements AutoCloseable {
 
     private static final long EPOCH = 1;
     private static final long HOUR = Duration.ofHours(1).toMillis();
-    private static final RedisOptions OPTIONS = RedisOptions.DEFAULT;
+    private static final RedisOptions OPTIONS = RedisProcess.OPTIONS;
 
     private final ManualClock clock = new ManualClock(1_000 * HOUR);
     private final Random random;

@@ -38,7 +38,7 @@ class PlainMessagesTest {
     void connect() throws IOException {
         stores = RedisStores.connect(
                 SharedRedis.uri(),
-                RedisOptions.DEFAULT.withPrefix(prefix),
+                RedisProcess.OPTIONS.withPrefix(prefix),
                 RedisStores.Parts.real().withClock(new ManualClock(1_000_000)));
         store = stores.queueStore();
     }

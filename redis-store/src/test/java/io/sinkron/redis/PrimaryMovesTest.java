@@ -37,7 +37,7 @@ import org.opentest4j.TestAbortedException;
 @Tag("slow")
 class PrimaryMovesTest {
     private static final RedisOptions QUICK =
-            RedisOptions.DEFAULT.withTimeouts(Duration.ofSeconds(2), Duration.ofMillis(500));
+            RedisProcess.OPTIONS.withTimeouts(Duration.ofSeconds(2), Duration.ofMillis(500));
     private static final long RECOVERY_NANOS = TimeUnit.SECONDS.toNanos(20);
     private static final String QUEUE = "q";
 
@@ -48,7 +48,7 @@ class PrimaryMovesTest {
     /** The first connection of a JVM loads classes, for longer than {@link #QUICK} waits. */
     @BeforeAll
     static void loadClasses() throws IOException {
-        RedisStores.connect(SharedRedis.uri(), RedisOptions.DEFAULT).close();
+        RedisStores.connect(SharedRedis.uri(), RedisProcess.OPTIONS).close();
     }
 
     @BeforeEach
@@ -156,7 +156,7 @@ class PrimaryMovesTest {
 
     @Test
     void aServerThatRefusesWritesIsAbandoned() throws Exception {
-        try (RedisStores stores = connect(RedisOptions.DEFAULT)) {
+        try (RedisStores stores = connect(RedisProcess.OPTIONS)) {
             QueueStore store = stores.queueStore();
             for (State state : State.values()) {
                 state.begin(old);

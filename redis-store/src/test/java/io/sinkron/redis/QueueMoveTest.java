@@ -36,7 +36,7 @@ class QueueMoveTest {
     private final String prefix = "move-" + UUID.randomUUID();
 
     private RedisStores redis() throws IOException {
-        return RedisStores.connect(SharedRedis.uri(), RedisOptions.DEFAULT.withPrefix(prefix));
+        return RedisStores.connect(SharedRedis.uri(), RedisProcess.OPTIONS.withPrefix(prefix));
     }
 
     private static Sinkron started(Sinkron.Builder node) throws Exception {

@@ -119,7 +119,7 @@ class RedisAwayTest {
 
     @Test
     void aRedisThatTheNodeHasNotServedWithMustAnswer() throws Exception {
-        RedisStores.connect(redis.uri(), RedisOptions.DEFAULT, directory).close();
+        RedisStores.connect(redis.uri(), RedisProcess.OPTIONS, directory).close();
         redis.kill();
         assertThrows(IOException.class, () -> start(redis.uri()));
         redis.restart();
@@ -129,7 +129,7 @@ class RedisAwayTest {
         assertThrows(IOException.class, () -> start(redis.uri() + "/1"));
         assertThrows(
                 IOException.class,
-                () -> RedisStores.connect(redis.uri(), RedisOptions.DEFAULT.withPrefix("other"), directory));
+                () -> RedisStores.connect(redis.uri(), RedisProcess.OPTIONS.withPrefix("other"), directory));
     }
 
     @Test
@@ -169,7 +169,7 @@ class RedisAwayTest {
     }
 
     private void start(String uri) throws IOException {
-        RedisStores stores = RedisStores.connect(uri, RedisOptions.DEFAULT, directory);
+        RedisStores stores = RedisStores.connect(uri, RedisProcess.OPTIONS, directory);
         node = Sinkron.builder()
                 .node("n1")
                 .dataDirectory(directory)

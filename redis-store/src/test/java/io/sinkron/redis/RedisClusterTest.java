@@ -62,8 +62,8 @@ class RedisClusterTest {
     @Test
     void queuesAndMemoryAreSpreadOverTheNodesByTheirSlots() throws Exception {
         try (ClusterProcesses cluster = new ClusterProcesses();
-                RedisStores stores = RedisStores.connect(cluster.uri(), RedisOptions.DEFAULT);
-                RedisStores stranger = RedisStores.connect(cluster.uri(), RedisOptions.DEFAULT)) {
+                RedisStores stores = RedisStores.connect(cluster.uri(), RedisProcess.OPTIONS);
+                RedisStores stranger = RedisStores.connect(cluster.uri(), RedisProcess.OPTIONS)) {
             QueueStore store = stores.queueStore();
             await(store.belongsTo(0xabc));
             List<String> queues =
@@ -97,7 +97,7 @@ class RedisClusterTest {
     @Test
     void whileItsSlotMovesAQueueIsRefusedAndNothingIsDone() throws Exception {
         try (ClusterProcesses cluster = new ClusterProcesses();
-                RedisStores stores = RedisStores.connect(cluster.uri(), RedisOptions.DEFAULT)) {
+                RedisStores stores = RedisStores.connect(cluster.uri(), RedisProcess.OPTIONS)) {
             QueueStore store = stores.queueStore();
             repeated(store, "q", new QueueOp.Claim(), enqueue("before"));
             ClusterProcesses.Move move = cluster.new Move(meta("q"));
@@ -132,7 +132,7 @@ class RedisClusterTest {
     @Test
     void nothingIsLostWhileSlotsMove() throws Exception {
         try (ClusterProcesses cluster = new ClusterProcesses();
-                RedisStores stores = RedisStores.connect(cluster.uri(), RedisOptions.DEFAULT)) {
+                RedisStores stores = RedisStores.connect(cluster.uri(), RedisProcess.OPTIONS)) {
             QueueStore store = stores.queueStore();
             List<String> queues = List.of("a", "b", "c");
             for (String queue : queues) {
@@ -163,7 +163,7 @@ class RedisClusterTest {
 
     @Test
     void aFloodOfTheCacheLeavesRoomForQueuesOnTheirSharedConnection() throws Exception {
-        RedisOptions options = RedisOptions.DEFAULT
+        RedisOptions options = RedisProcess.OPTIONS
                 .withBounds(10, 100, 65_536)
                 .withTimeouts(Duration.ofSeconds(30), Duration.ofSeconds(30));
         try (ClusterProcesses cluster = new ClusterProcesses();

@@ -34,7 +34,7 @@ class RedisConsumersTest {
     private static final Duration SOON = Duration.ofSeconds(20);
 
     private static Sinkron start() throws IOException {
-        RedisOptions options = RedisOptions.DEFAULT.withPrefix("consumers-" + UUID.randomUUID());
+        RedisOptions options = RedisProcess.OPTIONS.withPrefix("consumers-" + UUID.randomUUID());
         RedisStores stores = RedisStores.connect(SharedRedis.newestUri(), options);
         return Sinkron.builder()
                 .node("n1")

@@ -106,7 +106,7 @@ class RedisCostsTest {
     @Test
     @Tag("long")
     void noScriptHoldsRedisForLong() throws Exception {
-        RedisOptions options = RedisOptions.DEFAULT.withTimeouts(PATIENCE, PATIENCE);
+        RedisOptions options = RedisProcess.OPTIONS.withTimeouts(PATIENCE, PATIENCE);
         try (RedisProcess redis =
                         RedisProcess.installed().map(RedisProcess::startBinary).orElseGet(RedisProcess::start);
                 RedisStores stores = RedisStores.connect(
@@ -140,7 +140,7 @@ class RedisCostsTest {
         int batches = 100;
         List<NewMessage> messages = Collections.nCopies(BATCH, NewMessage.of(Bytes.wrap(new byte[100])));
         try (RedisProcess redis = RedisProcess.startBinary(binary);
-                RedisStores stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
+                RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {
             store = stores.queueStore();
             run(new QueueOp.Claim());
             long before = usedMemory(redis);

@@ -54,7 +54,7 @@ class RedisEvictionTest {
     @BeforeEach
     void start() throws Exception {
         redis = RedisProcess.start("maxmemory-policy", "noeviction");
-        stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT);
+        stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS);
         memory = stores.memoryStore();
     }
 

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("slow")
 class RedisFailuresTest {
     private static final RedisOptions QUICK =
-            RedisOptions.DEFAULT.withTimeouts(Duration.ofSeconds(2), Duration.ofMillis(500));
+            RedisProcess.OPTIONS.withTimeouts(Duration.ofSeconds(2), Duration.ofMillis(500));
     private static final String QUEUE = "q";
 
     private static QueueOp claim() {
@@ -49,7 +49,7 @@ class RedisFailuresTest {
     @MethodSource("binaries")
     void aScriptThatRedisForgotIsSentAgainAlsoAmongOthersOnTheirWay(String binary) throws Exception {
         try (RedisProcess redis = RedisProcess.startBinary(binary);
-                RedisStores stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
+                RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {
             QueueStore store = stores.queueStore();
             run(store, QUEUE, claim());
             redis.command("SCRIPT", "FLUSH");
@@ -218,7 +218,7 @@ class RedisFailuresTest {
     void aFullRedisRefusesMessagesButAcceptsAcks(String binary) throws Exception {
         try (RedisProcess redis =
                         RedisProcess.startBinary(binary, "maxmemory", "8mb", "maxmemory-policy", "noeviction");
-                RedisStores stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
+                RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {
             QueueStore store = stores.queueStore();
             run(store, QUEUE, claim());
             Bytes large = Bytes.wrap(new byte[200_000]);
@@ -239,7 +239,7 @@ class RedisFailuresTest {
                     List.of(new QueueAnswer.Claimed(EPOCH + 1)),
                     await(store.execute(QUEUE, EPOCH + 1, List.of(claim()))),
                     "a new owner can take over");
-            try (RedisStores restarted = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
+            try (RedisStores restarted = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {
                 assertEquals(
                         List.of(new QueueAnswer.Acked(10, List.of())),
                         await(restarted.queueStore().execute(QUEUE, EPOCH + 1, List.of(ackOf(mixed.get(0))))),
@@ -288,7 +288,7 @@ class RedisFailuresTest {
     @Test
     void aClosedStoreRefusesAndFailsWhatWasUnderWay() throws Exception {
         try (RedisProcess redis = RedisProcess.start()) {
-            RedisStores stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT);
+            RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS);
             QueueStore store = stores.queueStore();
             run(store, QUEUE, claim());
             redis.pause();
@@ -356,7 +356,7 @@ class RedisFailuresTest {
                 RedisProcess replica = RedisProcess.start();
                 RedisStores stores = RedisStores.connect(
                         redis.uri(),
-                        RedisOptions.DEFAULT.withAcknowledge(Acknowledge.replicated(1), Duration.ofSeconds(1)))) {
+                        RedisProcess.OPTIONS.withAcknowledge(Acknowledge.replicated(1), Duration.ofSeconds(1)))) {
             replica.command("REPLICAOF", "127.0.0.1", redis.port());
             QueueStore store = stores.queueStore();
             replica.awaitPrimary();

@@ -40,9 +40,9 @@ class RedisFindingsTest {
         try (RedisProcess redis = RedisProcess.start();
                 RedisStores stores = RedisStores.connect(
                         redis.uri(),
-                        RedisOptions.DEFAULT,
+                        RedisProcess.OPTIONS,
                         RedisStores.Parts.real().withNanos(nanos::get));
-                RedisStores successor = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
+                RedisStores successor = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {
             QueueStore store = stores.queueStore();
             for (String queue : List.of("idle", "busy", "whole", "dropped", "handed over")) {
                 run(store, queue, new QueueOp.Claim(), enqueue("a", "b"));
@@ -77,7 +77,7 @@ class RedisFindingsTest {
         try (RedisProcess redis = RedisProcess.start();
                 RedisStores stores = RedisStores.connect(
                         redis.uri(),
-                        RedisOptions.DEFAULT,
+                        RedisProcess.OPTIONS,
                         RedisStores.Parts.real().withNanos(nanos::get))) {
             QueueStore store = stores.queueStore();
             QueueSettings once = QueueSettings.defaults().maxDeliveries(1);
@@ -108,7 +108,7 @@ class RedisFindingsTest {
     @Test
     void theLossOfAllKeysIsAFinding() throws Exception {
         try (RedisProcess redis = RedisProcess.start();
-                RedisStores stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
+                RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {
             await(stores.queueStore().belongsTo(1));
             redis.command("FLUSHALL");
             await(stores.queueStore().belongsTo(1));
@@ -124,9 +124,16 @@ class RedisFindingsTest {
         try (RedisProcess redis = RedisProcess.startBinary(binary, "appendonly", "yes", "appendfsync", "always")) {
             redis.restartWithUsers("user default off", "user sinkron on >secret ~* &* +@all");
             String uri = redis.uri().replace("//", "//" + DocumentedUser.CREDENTIALS);
-            try (RedisStores stores = RedisStores.connect(uri + "?acknowledge=fsynced", RedisOptions.DEFAULT)) {
+            try (RedisStores stores = RedisStores.connect(uri, RedisProcess.OPTIONS)) {
                 QueueStore store = stores.queueStore();
                 List<Finding> found = store.findings();
+                for (String safe : List.of(uri + "?acknowledge=persisted", uri + "?acknowledge=fsynced")) {
+                    if (found.isEmpty()) {
+                        RedisStores.connect(safe, RedisOptions.DEFAULT).close();
+                    } else {
+                        StoreCalls.assertRefused(safe, "user default off ~* &* +@all");
+                    }
+                }
                 run(store, "q", new QueueOp.Claim(), enqueue("a"));
                 redis.kill();
                 redis.restart();
@@ -145,9 +152,9 @@ class RedisFindingsTest {
     void aRiskySettingIsFoundAndEndsOnTheSameConnection() throws Exception {
         try (RedisProcess redis = RedisProcess.start("appendonly", "yes", "appendfsync", "everysec");
                 RedisServers servers =
-                        new RedisServers(redis.uri(), RedisOptions.DEFAULT, FreshNames.ofThisMachine())) {
+                        new RedisServers(redis.uri(), RedisProcess.OPTIONS, FreshNames.ofThisMachine())) {
             RedisChannel channel =
-                    new RedisChannel(servers, await(servers.connect(Duration.ofSeconds(20))), RedisOptions.DEFAULT);
+                    new RedisChannel(servers, await(servers.connect(Duration.ofSeconds(20))), RedisProcess.OPTIONS);
             Finding risk = awaitFinding(
                     () -> RedisFindings.of(List.of(channel), null), FindingCode.REDIS_NOT_DURABLE, "up to a second");
             assertFalse(risk.services().stream().anyMatch(risk::stops));

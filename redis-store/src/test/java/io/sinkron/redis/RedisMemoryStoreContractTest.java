@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 /** The contract on a real Redis, with a prefix for each test. */
 @Tag("slow")
 class RedisMemoryStoreContractTest extends MemoryStoreContract {
-    private final RedisOptions options = RedisOptions.DEFAULT.withPrefix("memory-" + UUID.randomUUID());
+    private final RedisOptions options = RedisProcess.OPTIONS.withPrefix("memory-" + UUID.randomUUID());
     private final List<RedisStores> connected = new ArrayList<>();
 
     @Override

@@ -38,7 +38,7 @@ class RedisMemoryStoreTest {
 
     @BeforeEach
     void connect() throws IOException {
-        stores = RedisStores.connect(SharedRedis.uri(), RedisOptions.DEFAULT.withPrefix(prefix));
+        stores = RedisStores.connect(SharedRedis.uri(), RedisProcess.OPTIONS.withPrefix(prefix));
         memory = stores.memoryStore();
     }
 
@@ -119,7 +119,7 @@ class RedisMemoryStoreTest {
 
     @Test
     void onlyAbsentKeysExpireFromRedis() throws Exception {
-        long kept = RedisOptions.DEFAULT.absentLifetime().toMillis();
+        long kept = RedisProcess.OPTIONS.absentLifetime().toMillis();
         put(value(1, false, 0));
         assertEquals(-1, ttl(), "a value stays");
         put(value(2, true, 0));
@@ -134,7 +134,7 @@ class RedisMemoryStoreTest {
 
     @Test
     void aKeyGetsItsExpiryAtOnceAndItsVersionWaitsForTheHorizon() throws Exception {
-        long kept = RedisOptions.DEFAULT.absentLifetime().toMillis();
+        long kept = RedisProcess.OPTIONS.absentLifetime().toMillis();
         read(KEY);
         put(value(1, true, 0));
         memory.keepUntilHorizon();
@@ -236,7 +236,7 @@ class RedisMemoryStoreTest {
     @Test
     void aFullRedisRefusesWritesButReads() throws Exception {
         try (RedisProcess redis = RedisProcess.start("maxmemory", "1", "maxmemory-policy", "noeviction");
-                RedisStores full = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
+                RedisStores full = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {
             MemoryOp write = new MemoryOp.PutIfNewer(KEY, 1, value(1, false, 0));
             StoreException refusal = failureOf(full.memoryStore().execute(List.of(write)));
             assertFalse(refusal.isMaybeApplied());

@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Timeout(120)
 class RedisMemoryUseTest {
     private static Sinkron start(String uri) throws IOException {
-        RedisStores stores = RedisStores.connect(uri, RedisOptions.DEFAULT);
+        RedisStores stores = RedisStores.connect(uri, RedisProcess.OPTIONS);
         Sinkron node = Sinkron.builder()
                 .node("n1")
                 .volatileLog()

@@ -10,6 +10,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -24,6 +25,9 @@ import redis.embedded.core.ExecutableProvider;
 
 /** A real Redis in a process of its own, on a free port, with a directory that is deleted with it. Can be killed and started again. */
 final class RedisProcess implements AutoCloseable {
+    /** The default options, except that they accept a server without an append-only file, as most tests start it. */
+    static final RedisOptions OPTIONS = RedisOptions.DEFAULT.withAcknowledge(Acknowledge.MEMORY, Duration.ofSeconds(1));
+
     private static final long START_NANOS = TimeUnit.SECONDS.toNanos(20);
     private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
     private static final int PORTS_TO_TRY = 5;

@@ -44,15 +44,15 @@ class RedisQueueProperties {
     static void connect() throws IOException {
         whole = RedisStores.connect(
                 SharedRedis.newestUri(),
-                RedisOptions.DEFAULT.withPrefix("whole"),
+                RedisProcess.OPTIONS.withPrefix("whole"),
                 RedisStores.Parts.real().withClock(CLOCK));
         cut = RedisStores.connect(
                 SharedRedis.uri(),
-                RedisOptions.DEFAULT.withBounds(100, 2, 1_024),
+                RedisProcess.OPTIONS.withBounds(100, 2, 1_024),
                 RedisStores.Parts.real().withClock(CLOCK));
         parts = RedisStores.connect(
                 SharedRedis.newestUri(),
-                RedisOptions.DEFAULT.withPrefix("parts"),
+                RedisProcess.OPTIONS.withPrefix("parts"),
                 RedisStores.Parts.real().withClock(CLOCK).withBudget(1));
     }
 

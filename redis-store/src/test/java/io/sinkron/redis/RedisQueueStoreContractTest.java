@@ -15,7 +15,7 @@ class RedisQueueStoreContractTest extends QueueStoreContract {
     static void connect() throws IOException {
         stores = RedisStores.connect(
                 SharedRedis.newestUri(),
-                RedisOptions.DEFAULT,
+                RedisProcess.OPTIONS,
                 RedisStores.Parts.real().withClock(CLOCK));
     }
 

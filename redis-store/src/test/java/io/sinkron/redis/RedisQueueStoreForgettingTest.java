@@ -37,7 +37,7 @@ class RedisQueueStoreForgettingTest extends QueueStoreForgettingContract {
     static void connect() throws IOException {
         redis = RedisProcess.installed().map(RedisProcess::startBinary).orElseGet(RedisProcess::start);
         stores = RedisStores.connect(
-                redis.uri(), RedisOptions.DEFAULT, RedisStores.Parts.real().withClock(CLOCK));
+                redis.uri(), RedisProcess.OPTIONS, RedisStores.Parts.real().withClock(CLOCK));
     }
 
     @AfterAll

@@ -15,7 +15,7 @@ class RedisQueueStoreLevelFiveContractTest extends QueueStoreLevelFiveContract {
     static void connect() throws IOException {
         stores = RedisStores.connect(
                 SharedRedis.newestUri(),
-                RedisOptions.DEFAULT.withPrefix("level-five"),
+                RedisProcess.OPTIONS.withPrefix("level-five"),
                 RedisStores.Parts.real().withClock(CLOCK));
     }
 

@@ -15,7 +15,7 @@ class RedisQueueStoreLevelFourContractTest extends QueueStoreLevelFourContract {
     static void connect() throws IOException {
         stores = RedisStores.connect(
                 SharedRedis.newestUri(),
-                RedisOptions.DEFAULT.withPrefix("level-four"),
+                RedisProcess.OPTIONS.withPrefix("level-four"),
                 RedisStores.Parts.real().withClock(CLOCK));
     }
 

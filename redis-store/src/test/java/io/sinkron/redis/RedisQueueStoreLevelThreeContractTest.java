@@ -15,7 +15,7 @@ class RedisQueueStoreLevelThreeContractTest extends QueueStoreLevelThreeContract
     static void connect() throws IOException {
         stores = RedisStores.connect(
                 SharedRedis.newestUri(),
-                RedisOptions.DEFAULT,
+                RedisProcess.OPTIONS,
                 RedisStores.Parts.real().withClock(CLOCK));
     }
 

@@ -17,7 +17,7 @@ class RedisQueueStoreRealTimeContractTest extends QueueStoreContract {
     @BeforeAll
     static void connect() throws IOException {
         redis = RedisProcess.installed().map(RedisProcess::startBinary).orElseGet(RedisProcess::start);
-        stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT);
+        stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS);
     }
 
     @AfterAll

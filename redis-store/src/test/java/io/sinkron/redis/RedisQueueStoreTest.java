@@ -37,7 +37,7 @@ class RedisQueueStoreTest {
 
     @BeforeEach
     void connect() throws IOException {
-        RedisOptions options = RedisOptions.DEFAULT.withPrefix(prefix);
+        RedisOptions options = RedisProcess.OPTIONS.withPrefix(prefix);
         mine = RedisStores.connect(SharedRedis.uri(), options);
         other = RedisStores.connect(SharedRedis.uri(), options.withConnections(3));
     }

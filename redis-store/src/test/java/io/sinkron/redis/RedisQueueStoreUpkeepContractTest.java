@@ -15,7 +15,7 @@ class RedisQueueStoreUpkeepContractTest extends QueueStoreUpkeepContract {
     static void connect() throws IOException {
         stores = RedisStores.connect(
                 SharedRedis.newestUri(),
-                RedisOptions.DEFAULT,
+                RedisProcess.OPTIONS,
                 RedisStores.Parts.real().withClock(CLOCK));
     }
 

@@ -82,7 +82,7 @@ class RedisStartTest {
     }
 
     private void start(FreshNames names, Duration within) throws IOException {
-        RedisOptions options = RedisOptions.DEFAULT;
+        RedisOptions options = RedisProcess.OPTIONS;
         try (RedisServers servers = new RedisServers("redis://redis.test:" + redis.port(), options, names)) {
             RedisRoutes.connected(servers, options, RedisStores.Parts.real(), within)
                     .close();
@@ -145,7 +145,7 @@ class RedisStartTest {
 
     @Test
     void aRedisThatAnswersLateIsWaitedFor() throws Exception {
-        RedisOptions quick = RedisOptions.DEFAULT.withTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(1));
+        RedisOptions quick = RedisProcess.OPTIONS.withTimeouts(Duration.ofSeconds(5), Duration.ofSeconds(1));
         redis.pause();
         CompletableFuture<RedisStores> started = CompletableFuture.supplyAsync(() -> connect(redis.uri(), quick));
         while (!hasTriedAgain() && !started.isDone()) {
@@ -161,7 +161,7 @@ class RedisStartTest {
         try (TcpProxy proxy = new TcpProxy(redis)) {
             for (int i = 0; i < 3; i++) {
                 proxy.cutAfterHandshake();
-                RedisStores.connect(proxy.uri(), RedisOptions.DEFAULT).close();
+                RedisStores.connect(proxy.uri(), RedisProcess.OPTIONS).close();
             }
         }
         assertTrue(hasTriedAgain());
@@ -180,7 +180,7 @@ class RedisStartTest {
             server.setSoTimeout(30_000);
             String uri = "redis://127.0.0.1:" + server.getLocalPort();
             CompletableFuture<RedisStores> started =
-                    CompletableFuture.supplyAsync(() -> connect(uri, RedisOptions.DEFAULT));
+                    CompletableFuture.supplyAsync(() -> connect(uri, RedisProcess.OPTIONS));
             try (Socket client = server.accept()) {
                 assertTrue(client.getInputStream().read(new byte[1_024]) > 0);
             }
@@ -236,7 +236,7 @@ class RedisStartTest {
         try (ServerSocket server = new ServerSocket(0, 8, LOOPBACK)) {
             server.setSoTimeout(30_000);
             String uri = "redis+tls://app:secret@127.0.0.1:" + server.getLocalPort();
-            started = CompletableFuture.supplyAsync(() -> connect(uri, RedisOptions.DEFAULT));
+            started = CompletableFuture.supplyAsync(() -> connect(uri, RedisProcess.OPTIONS));
             try (Socket client = server.accept()) {
                 assertEquals(22, client.getInputStream().read(), "the type of a handshake's record");
             }

@@ -75,7 +75,7 @@ class RedisStatesTest {
     @Test
     void aListOfKeysIsWholeAlthoughItsSlotMovesBetweenTwoPages() throws Exception {
         try (ClusterProcesses cluster = new ClusterProcesses();
-                RedisStores stores = RedisStores.connect(cluster.uri(), RedisOptions.DEFAULT)) {
+                RedisStores stores = RedisStores.connect(cluster.uri(), RedisProcess.OPTIONS)) {
             MemoryStore memory = stores.memoryStore();
             Set<Bytes> keys =
                     IntStream.range(0, 60).mapToObj(i -> Bytes.utf8("k" + i)).collect(Collectors.toSet());

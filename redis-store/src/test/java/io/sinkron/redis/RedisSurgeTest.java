@@ -31,7 +31,7 @@ class RedisSurgeTest {
     void theExcessIsRefusedAndNeverStored() throws Exception {
         try (TcpProxy link = new TcpProxy(SharedRedis.process())) {
             RedisStores stores =
-                    RedisStores.connect(link.uri(), RedisOptions.DEFAULT.withPrefix("surge-" + UUID.randomUUID()));
+                    RedisStores.connect(link.uri(), RedisProcess.OPTIONS.withPrefix("surge-" + UUID.randomUUID()));
             try (Sinkron node = Sinkron.builder()
                     .node("n1")
                     .volatileLog()

@@ -14,7 +14,7 @@ class RedisThreadsTest {
         String uri = SharedRedis.uri();
         LeftThreads.assertNone(() -> {
             RedisStores stores =
-                    RedisStores.connect(uri, RedisOptions.DEFAULT.withPrefix("threads-" + UUID.randomUUID()));
+                    RedisStores.connect(uri, RedisProcess.OPTIONS.withPrefix("threads-" + UUID.randomUUID()));
             try (Sinkron node = Sinkron.builder()
                     .node("n1")
                     .volatileLog()

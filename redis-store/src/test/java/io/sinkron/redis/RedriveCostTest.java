@@ -28,7 +28,7 @@ class RedriveCostTest {
     @Test
     void theDelayedMessagesOfAGroupAreSkipped() throws Exception {
         try (RedisProcess redis = RedisProcess.start("maxmemory-policy", "noeviction");
-                RedisStores stores = RedisStores.connect(redis.uri(), RedisOptions.DEFAULT)) {
+                RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {
             QueueStore store = stores.queueStore();
             store.featureLevel(5);
             List<NewMessage> all = new ArrayList<>(messages(2, "other", 4, 0));

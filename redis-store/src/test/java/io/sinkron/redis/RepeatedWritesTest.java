@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 @Tag("slow")
 class RepeatedWritesTest {
     private static final RedisOptions OPTIONS =
-            RedisOptions.DEFAULT.withAcknowledge(Acknowledge.replicated(1), Duration.ofMillis(50));
+            RedisProcess.OPTIONS.withAcknowledge(Acknowledge.replicated(1), Duration.ofMillis(50));
 
     private static RedisProcess primary;
     private static RedisProcess replica;

@@ -60,14 +60,14 @@ class SentinelTest {
                 named.awaitReply(other.port(), "SENTINEL", "SENTINELS", "jobs");
                 List<String> acknowledged;
                 try (RedisStores stores =
-                        RedisStores.connect(uri(DocumentedUser.CREDENTIALS, named, OWN_USER), RedisOptions.DEFAULT)) {
+                        RedisStores.connect(uri(DocumentedUser.CREDENTIALS, named, OWN_USER), RedisProcess.OPTIONS)) {
                     assertServes(stores);
                     run(stores.queueStore(), "q", new QueueOp.Claim());
                     other.awaitReply("sub=3", "CLIENT", "LIST");
                     other.awaitReply("+OK", "SENTINEL", "FAILOVER", "jobs");
                     acknowledged = sendUntilAfterPromotion(stores.queueStore(), next);
                 }
-                try (RedisStores promoted = RedisStores.connect(next.uri(), RedisOptions.DEFAULT)) {
+                try (RedisStores promoted = RedisStores.connect(next.uri(), RedisProcess.OPTIONS)) {
                     assertEquals(
                             acknowledged,
                             bodies(run(promoted.queueStore(), "q", receive(1_000))
@@ -102,7 +102,7 @@ class SentinelTest {
                 RedisProcess next = RedisProcess.startBinary(binary);
                 RedisProcess sentinel = RedisProcess.startSentinel(binary, old)) {
             sentinel.command("ACL", "SETUSER", "default", "-subscribe");
-            try (RedisStores stores = RedisStores.connect(uri("", sentinel, ""), RedisOptions.DEFAULT)) {
+            try (RedisStores stores = RedisStores.connect(uri("", sentinel, ""), RedisProcess.OPTIONS)) {
                 assertServes(stores);
                 sentinel.command("SENTINEL", "REMOVE", "jobs");
                 sentinel.command("SENTINEL", "MONITOR", "jobs", "127.0.0.1", next.port(), "1");
@@ -150,7 +150,7 @@ class SentinelTest {
     }
 
     private static boolean warnsOfStalePrimary(String uri) throws Exception {
-        try (RedisStores stores = RedisStores.connect(uri, RedisOptions.DEFAULT)) {
+        try (RedisStores stores = RedisStores.connect(uri, RedisProcess.OPTIONS)) {
             return stores.durabilityWarnings().toString().contains("min-replicas-to-write");
         }
     }

@@ -109,7 +109,7 @@ final class StoreCalls {
 
     /** Connects, and does {@link #assertServes(RedisStores)}. */
     static void assertServes(String uri) throws Exception {
-        try (RedisStores stores = RedisStores.connect(uri, RedisOptions.DEFAULT)) {
+        try (RedisStores stores = RedisStores.connect(uri, RedisProcess.OPTIONS)) {
             assertServes(stores);
         }
     }
@@ -118,7 +118,7 @@ final class StoreCalls {
     static String assertRefused(String uri, String why) {
         String message = assertThrows(
                         IOException.class,
-                        () -> RedisStores.connect(uri, RedisOptions.DEFAULT).close())
+                        () -> RedisStores.connect(uri, RedisProcess.OPTIONS).close())
                 .getMessage();
         assertTrue(message.contains(why), message);
         return message;

@@ -153,7 +153,7 @@ class TlsTest {
     @Test
     void renewedFilesCountForNewConnectionsOnceTheyFit() throws Exception {
         issue("renewed", EC);
-        try (RedisStores stores = RedisStores.connect(uri("renewed.pem", "renewed.key"), RedisOptions.DEFAULT)) {
+        try (RedisStores stores = RedisStores.connect(uri("renewed.pem", "renewed.key"), RedisProcess.OPTIONS)) {
             openssl("ecparam -name prime256v1 -genkey -out next.key");
             openssl("req -x509 -key next.key -out next.pem -days 2 -subj /CN=next");
             replace("next.key", "renewed.key");
@@ -172,7 +172,7 @@ class TlsTest {
     @Test
     void theStoresTellWhenTheirCertificatesEndAlsoAfterARenewal() throws Exception {
         issue("ending", EC);
-        try (RedisStores stores = RedisStores.connect(uri("ending.pem", "ending.key"), RedisOptions.DEFAULT)) {
+        try (RedisStores stores = RedisStores.connect(uri("ending.pem", "ending.key"), RedisProcess.OPTIONS)) {
             List<CertificateExpiry> ends = stores.queueStore().certificates();
             assertEquals(
                     List.of("CN=ending", "CN=authority"),

@@ -32,7 +32,7 @@ class TopologiesTest {
     private Path directory;
 
     private static void assertServes(String uri) throws Exception {
-        try (RedisStores stores = RedisStores.connect(uri, RedisOptions.DEFAULT)) {
+        try (RedisStores stores = RedisStores.connect(uri, RedisProcess.OPTIONS)) {
             assertEquals(
                     List.of("a"),
                     bodies(run(stores.queueStore(), "q", new QueueOp.Claim(), enqueue("a"), receive(1))
@@ -86,7 +86,7 @@ class TopologiesTest {
         long end = System.nanoTime() + PATIENCE_NANOS;
         while (true) {
             try {
-                return RedisStores.connect(uri, RedisOptions.DEFAULT);
+                return RedisStores.connect(uri, RedisProcess.OPTIONS);
             } catch (IOException e) {
                 assertTrue(System.nanoTime() < end, e.getMessage()); // Sentinel is still starting
             }

@@ -45,7 +45,7 @@ class WaitingVersionsTest {
         redis = RedisProcess.start("maxmemory-policy", "noeviction");
         DocumentedUser.create(redis, "sinkron");
         stores = RedisStores.connect(
-                redis.uri().replace("://", "://" + DocumentedUser.CREDENTIALS), RedisOptions.DEFAULT);
+                redis.uri().replace("://", "://" + DocumentedUser.CREDENTIALS), RedisProcess.OPTIONS);
         memory = stores.memoryStore();
         memory.keepUntilHorizon();
         read();

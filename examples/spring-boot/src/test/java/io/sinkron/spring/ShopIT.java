@@ -22,8 +22,16 @@ class ShopIT {
 
     private static Child redis(String port, Path directory) {
         try {
-            return new Child(
-                    List.of("redis-server", "--bind", "127.0.0.1", "--port", port, "--dir", directory.toString()));
+            return new Child(List.of(
+                    "redis-server",
+                    "--bind",
+                    "127.0.0.1",
+                    "--port",
+                    port,
+                    "--appendonly",
+                    "yes",
+                    "--dir",
+                    directory.toString()));
         } catch (IOException missing) {
             return Assumptions.abort("redis-server is not on the path");
         }

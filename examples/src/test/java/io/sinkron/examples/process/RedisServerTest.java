@@ -72,7 +72,7 @@ class RedisServerTest {
                 .setting("save \"\"")
                 .build();
         redis.start();
-        try (Program server = server("redis://127.0.0.1:" + port, "good")) {
+        try (Program server = server("redis://127.0.0.1:" + port + "?acknowledge=memory", "good")) {
             String ready = server.awaitLine(line -> line.startsWith("ready "), PATIENCE);
             ApiCaller api = new ApiCaller(new Specification(), "http://" + ready.substring(ready.indexOf("http=") + 5));
             api.call("POST", "/queues/q/enqueue", "{'messages':[{'body':'x'}]}").is(201);

@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -26,10 +27,11 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.condition.OS;
 import redis.embedded.RedisServer;
 
-/** A real Redis on a free port. By default it keeps nothing on disk. */
+/** A real Redis on a free port. It has an append-only file, because a node refuses a Redis without one. */
 public final class LocalRedis implements AutoCloseable {
     private final RedisServer server;
     private final int port;
+    private Optional<Path> ownDirectory = Optional.empty();
 
     private LocalRedis(RedisServer server, int port) {
         this.server = server;
@@ -38,7 +40,10 @@ public final class LocalRedis implements AutoCloseable {
 
     /** Starts the Redis on the path, or else the one that the tests bring along. Skips the test where it can't run. */
     public static LocalRedis start() throws IOException {
-        return start("appendonly no");
+        Path directory = Files.createTempDirectory("sinkron-redis");
+        LocalRedis redis = start("appendonly yes", "appendfsync no", "dir \"" + directory + "\"");
+        redis.ownDirectory = Optional.of(directory);
+        return redis;
     }
 
     /** Starts a Redis that syncs every write into a directory, so that a node has no finding about it. */
@@ -128,5 +133,11 @@ public final class LocalRedis implements AutoCloseable {
     @Override
     public void close() throws IOException {
         stop();
+        if (ownDirectory.isPresent()) {
+            try (Stream<Path> files = Files.walk(ownDirectory.get())) {
+                files.sorted(Comparator.reverseOrder()).map(Path::toFile).forEach(File::delete);
+            }
+            ownDirectory = Optional.empty();
+        }
     }
 }
