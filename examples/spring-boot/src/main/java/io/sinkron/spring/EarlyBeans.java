@@ -78,8 +78,8 @@ final class EarlyBeans implements BeanFactoryPostProcessor, SmartInitializingSin
             if (beans.containsSingleton(plainName) && beans.isSingleton(name)) {
                 Object bean = beans.getBean(name);
                 LockChecks.connect(bean);
-                beans.getBean(AnnotationWarnings.class).checkEarlyBean(bean, plainName);
                 listeners.addEarly(bean, plainName, method -> missingAdvisors(bean, method));
+                beans.getBean(PlacementChecks.class).checkEarlyBean(bean, plainName);
             }
         }
     }

@@ -40,7 +40,7 @@ import org.springframework.messaging.handler.annotation.Headers;
  * primitives need a default.
  *
  * <p>Spring creates a bean early if a configurer or a post-processor needs it, and may then leave out its transactions,
- * locks or caching. A listener that would run without them is not subscribed, and a warning says so.
+ * locks or caching. A listener that would run without them fails the start.
  *
  * <p>A message that doesn't decode to the value, or lacks a required header, goes at once to the dead-letter queue
  * that the properties name. Without one it counts as a failure, because another version of the application may

@@ -163,7 +163,7 @@ class BankIT {
                 "200 [70 under account/ann%d, -20 under account/ann%d]".formatted(instance, instance),
                 post(instance, account + "/history"));
         assertTrue(INSTANCES[instance].toString().contains("(v" + (3 + instance) + "."));
-        INSTANCES[instance].assertNoAnnotationWarning();
+        INSTANCES[instance].assertNoStarterWarning();
     }
 
     @Test
@@ -184,7 +184,7 @@ class BankIT {
     /** Kotlin compiles a function that returns a {@code Flow} to a plain method, so Java can declare one too. */
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void withoutTheBridgeToReactorAFlowFailsTheStartOfAListenerOrAJobAndALockWarns(int instance) throws Exception {
+    void withoutTheBridgeToReactorAFlowFailsTheStart(int instance) throws Exception {
         Path source = Files.writeString(directory.resolve("Flows.java"), """
                 import io.sinkron.spring.*;
                 import kotlinx.coroutines.flow.*;
@@ -228,12 +228,7 @@ class BankIT {
             String remedy = ": a Flow needs kotlinx-coroutines-reactor; add this library";
             assertTrue(app.await("Listener:").endsWith("Listener.ship" + remedy), app::toString);
             assertTrue(app.await("Job:").endsWith("Job.report" + remedy), app::toString);
-            assertEquals("started", app.await("Locked:"), app::toString);
-            assertTrue(
-                    app.toString()
-                            .contains("Locked.history: the lock is released before the Flow is collected. Add"
-                                    + " kotlinx-coroutines-reactor"),
-                    app::toString);
+            assertTrue(app.await("Locked:").endsWith("Locked.history" + remedy), app::toString);
         }
     }
 

@@ -61,7 +61,7 @@ class CheckoutIT {
             assertEquals(200, call("POST", "/purchases/0").statusCode(), app::toString);
             assertEquals(500, call("POST", "/purchases/0").statusCode());
             awaitPaid(database, 1);
-            app.assertNoAnnotationWarning();
+            app.assertNoStarterWarning();
 
             server.halt();
             Apps.await("the relay has noticed the outage", () -> app.toString().contains(" is inactive"));

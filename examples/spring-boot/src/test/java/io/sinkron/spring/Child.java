@@ -11,9 +11,12 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.regex.Pattern;
 
 /** A process of a test, and the lines that it has printed. */
 final class Child implements AutoCloseable {
+    private static final Pattern STARTER_WARNING = Pattern.compile(" WARN .*] io?\\.s(inkron)?\\.s(pring)?\\.");
+
     private final Process process;
     private final Queue<String> lines = new ConcurrentLinkedQueue<>();
     private final Thread reader;
@@ -59,9 +62,9 @@ final class Child implements AutoCloseable {
         return said(words).get(0);
     }
 
-    /** Asserts that the starter has had no objection to the application's annotations. */
-    void assertNoAnnotationWarning() {
-        assertFalse(toString().contains(".warnings."), this::toString);
+    /** Asserts that the starter has logged no warning. It expects Spring Boot's log format, which shortens packages. */
+    void assertNoStarterWarning() {
+        assertFalse(STARTER_WARNING.matcher(toString()).find(), this::toString);
     }
 
     int exitStatus() throws InterruptedException {

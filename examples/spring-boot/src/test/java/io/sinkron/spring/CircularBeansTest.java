@@ -42,7 +42,6 @@ class CircularBeansTest {
 
     private final Sinkron node = Sinkron.inMemory();
     private final Runs runs = new Runs(ConcurrentHashMap.newKeySet());
-    private final Logs logs = new Logs("io.sinkron.spring.warnings");
 
     record Runs(Set<String> seen) {
         void note() {
@@ -66,7 +65,6 @@ class CircularBeansTest {
 
     @AfterEach
     void close() {
-        logs.close();
         node.close();
     }
 
@@ -86,12 +84,12 @@ class CircularBeansTest {
         assertEquals(expected, runs.seen);
     }
 
-    private void assertWarnedOf(Class<?> bean) {
-        assertEquals(1, logs.with().size(), logs::toString);
-        assertEquals(
-                1,
-                logs.with("WARN", bean.getName() + ".run", "circular reference").size(),
-                logs::toString);
+    private void assertRefused(Class<?> bean, Object... parts) {
+        Apps.refused(
+                Stream.concat(Stream.of(node, runs), Stream.of(parts)).toList(),
+                bean.getName() + ".run",
+                "circular reference, and Spring schedules");
+        assertEquals(Set.of(), runs.seen);
     }
 
     static class Billing extends Job {
@@ -129,7 +127,6 @@ class CircularBeansTest {
         assertRuns(Set.of("locked"), Orders.class, Billing.class, Scheduling.class);
         assertRuns(Set.of("locked"), Scheduling.class, OneTime.class);
         assertRuns(Set.of("locked"), Scheduling.class, WithInterface.class, JDK_PROXIES);
-        assertEquals(List.of(), logs.with());
     }
 
     @EnableTransactionManagement
@@ -155,7 +152,6 @@ class CircularBeansTest {
     @Test
     void aReactiveJobRunsUnderItsLock() {
         assertRuns(Set.of("reactive"), Scheduling.class, Reactive.class);
-        assertEquals(List.of(), logs.with());
     }
 
     static class WithTransactionalTask extends Job {
@@ -235,9 +231,8 @@ class CircularBeansTest {
     }
 
     @Test
-    void aBeanWithAPrivateTaskStaysAsItIs() {
-        assertRuns(Set.of("unlocked", "other"), Scheduling.class, WithPrivateTask.class);
-        assertWarnedOf(WithPrivateTask.class);
+    void aBeanWithAPrivateTaskIsRefused() {
+        assertRefused(WithPrivateTask.class, Scheduling.class, WithPrivateTask.class);
     }
 
     static class WithFinalTask extends Job {
@@ -251,9 +246,8 @@ class CircularBeansTest {
     }
 
     @Test
-    void aBeanWithAFinalTaskStaysAsItIs() {
-        assertRuns(Set.of("unlocked", "other"), Scheduling.class, WithFinalTask.class);
-        assertWarnedOf(WithFinalTask.class);
+    void aBeanWithAFinalTaskIsRefused() {
+        assertRefused(WithFinalTask.class, Scheduling.class, WithFinalTask.class);
     }
 
     interface Named {
@@ -268,9 +262,8 @@ class CircularBeansTest {
     }
 
     @Test
-    void aBeanWhoseInterfacesLackTheJobStaysAsItIs() {
-        assertRuns(Set.of("unlocked"), Scheduling.class, BesideItsInterface.class, JDK_PROXIES);
-        assertWarnedOf(BesideItsInterface.class);
+    void aBeanWhoseInterfacesLackTheJobIsRefused() {
+        assertRefused(BesideItsInterface.class, Scheduling.class, BesideItsInterface.class, JDK_PROXIES);
     }
 
     /** The advice of its second task would throw, because the application has no transaction manager. */
@@ -286,9 +279,8 @@ class CircularBeansTest {
     }
 
     @Test
-    void aBeanWhoseAdviceCouldFailTheStartStaysAsItIs() {
-        assertRuns(Set.of("unlocked", "other"), Scheduling.class, Transactions.class, WithFailingAdvice.class);
-        assertWarnedOf(WithFailingAdvice.class);
+    void aBeanWhoseAdviceCouldFailTheStartIsRefused() {
+        assertRefused(WithFailingAdvice.class, Scheduling.class, Transactions.class, WithFailingAdvice.class);
     }
 
     @EnableAsync
@@ -309,10 +301,8 @@ class CircularBeansTest {
 
     /** Spring discards the first object, which has two proxies, but has already scheduled it through the second. */
     @Test
-    void aBeanThatGetsASecondProxyIsReported() {
-        start(WithAsyncMethod.class, Peer.class, Scheduling.class, Asynchronous.class)
-                .close();
-        assertWarnedOf(WithAsyncMethod.class);
+    void aBeanThatGetsASecondProxyIsRefused() {
+        assertRefused(WithAsyncMethod.class, WithAsyncMethod.class, Peer.class, Scheduling.class, Asynchronous.class);
     }
 
     @Test
@@ -334,14 +324,12 @@ class CircularBeansTest {
 
     @Test
     void anUnexpectedOrderOfPostProcessorsIsNoticed() {
-        assertRuns(Set.of("unlocked"), SchedulingFirst.class, Billing.class, Orders.class);
-        assertWarnedOf(Billing.class);
+        assertRefused(Billing.class, SchedulingFirst.class, Billing.class, Orders.class);
     }
 
     @Test
-    void thereIsNoWarningWithoutScheduling() {
+    void nothingIsRefusedWithoutScheduling() {
         start(WithPrivateTask.class).close();
-        assertEquals(List.of(), logs.with());
     }
 
     @Lazy

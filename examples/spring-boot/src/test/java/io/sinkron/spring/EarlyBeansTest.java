@@ -125,20 +125,13 @@ class EarlyBeansTest {
     }
 
     @Test
-    void anEarlyListenerWithoutItsLockLeavesItsMessagesInTheQueue() {
-        try (Logs logs = new Logs();
-                var app = Apps.start(Alerts.class, NeedsAlertsFirst.class)) {
-            assertEquals(Set.of(), app.getBean(QueueListenerRegistry.class).ids());
-            assertEquals(1, logs.with("WARN", "sinkronLockAdvisor", "@Lazy").size(), logs::toString);
-        }
+    void anEarlyListenerWithoutItsLockFailsTheStart() {
+        Apps.refused(List.of(Alerts.class, NeedsAlertsFirst.class), "Alerts.raise", "sinkronLockAdvisor", "@Lazy");
     }
 
     @Test
-    void aWrongEarlyListenerIsAWarning() {
-        try (Logs logs = new Logs()) {
-            Apps.start(Wrong.class, NeedsAlerts.class).close();
-            assertEquals(1, logs.with("WARN", "withoutValue").size(), logs::toString);
-        }
+    void aWrongEarlyListenerFailsTheStart() {
+        Apps.refused(List.of(Wrong.class, NeedsAlerts.class), "withoutValue");
     }
 
     @Test

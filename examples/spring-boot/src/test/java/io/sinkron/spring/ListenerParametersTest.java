@@ -1,6 +1,8 @@
 package io.sinkron.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Sinkron;
 import io.sinkron.queue.Message;
@@ -93,13 +95,12 @@ class ListenerParametersTest {
     }
 
     @Test
-    void sendingSpringsMessageGetsOneWarning() {
-        try (Logs logs = new Logs()) {
-            for (int i = 0; i < 2; i++) {
-                app.getBean(QueueSender.class).send("envelopes", new GenericMessage<>(ORDER));
-            }
-            assertEquals(1, logs.with("WARN", "'envelopes'").size(), logs::toString);
-        }
+    void sendingSpringsMessageIsRefused() {
+        String message = assertThrows(
+                        IllegalArgumentException.class,
+                        () -> app.getBean(QueueSender.class).send("envelopes", new GenericMessage<>(ORDER)))
+                .getMessage();
+        assertTrue(message.contains("'envelopes'") && message.contains("Send the payload"), message);
     }
 
     @Test

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Manual;
-import io.sinkron.spring.support.Pitfall;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
@@ -49,17 +48,6 @@ class ReferencePageTest {
         assertEquals(
                 annotations,
                 PAGE.lines().filter(line -> line.startsWith("## `@")).count());
-    }
-
-    @Test
-    void listsTheLoggerOfEachWarning() {
-        assertEquals(
-                Stream.of(Pitfall.values()).map(Pitfall::logger).toList(),
-                rows("Warnings").stream()
-                        .flatMap(row -> names(row[1]).stream())
-                        .filter(name -> !name.contains("."))
-                        .map(name -> "io.sinkron.spring.warnings." + name)
-                        .toList());
     }
 
     /** A row has either names in its first cell, or prefixes there and names in its second. */

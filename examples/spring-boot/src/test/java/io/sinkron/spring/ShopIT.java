@@ -54,7 +54,7 @@ class ShopIT {
                         shop.await("PASS");
                         assertTrue(shop.toString().contains("(v" + boot + "."), shop::toString);
                         assertFalse(shop.toString().contains(" ERROR "), shop::toString);
-                        shop.assertNoAnnotationWarning();
+                        shop.assertNoStarterWarning();
                     }
                 }
                 try (Child keys = new Child(List.of("redis-cli", "-p", port, "keys", "boot" + boot + ":*orders*"))) {

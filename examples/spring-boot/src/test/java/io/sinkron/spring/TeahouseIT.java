@@ -45,7 +45,7 @@ class TeahouseIT {
             }
             assertTrue(app.toString().contains("(v" + boot + "."), app::toString);
             assertFalse(app.toString().contains(" ERROR "), app::toString);
-            app.assertNoAnnotationWarning();
+            app.assertNoStarterWarning();
         }
     }
 }

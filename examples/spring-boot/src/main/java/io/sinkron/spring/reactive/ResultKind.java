@@ -48,10 +48,13 @@ public enum ResultKind {
     /**
      * Returns the kind of an annotated method.
      *
-     * @throws IllegalArgumentException if the method suspends, and either also has an asynchronous result or lacks the
-     *     libraries that are needed to call it
+     * @throws IllegalArgumentException if the method suspends and also has an asynchronous result, or if it lacks the
+     *     Kotlin libraries that are needed to call it
      */
     public static ResultKind checked(Method method) {
+        Assert.isTrue(
+                HAS_BRIDGE || !method.getReturnType().getName().equals(FLOW_CLASS),
+                "a Flow needs kotlinx-coroutines-reactor; add this library");
         ResultKind kind = of(method);
         Assert.isTrue(
                 kind == SUSPENDING || !KotlinDetector.isSuspendingFunction(method),
@@ -70,11 +73,6 @@ public enum ResultKind {
         return Future.class.isAssignableFrom(type)
                 || CompletionStage.class.isAssignableFrom(type)
                 || ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;
-    }
-
-    /** Whether the method returns a {@code Flow} in an application that lacks kotlinx-coroutines-reactor. */
-    public static boolean isFlowWithoutBridge(Method method) {
-        return !HAS_BRIDGE && method.getReturnType().getName().equals(FLOW_CLASS);
     }
 
     /** Returns the type of the result as the source declares it, which is void for Kotlin's {@code Unit}. */

@@ -1,15 +1,11 @@
 package io.sinkron.spring;
 
-import io.sinkron.logging.Log;
-import io.sinkron.spring.reactive.ResultKind;
-import io.sinkron.spring.support.Pitfall;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.AnnotatedParameterizedType;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -23,15 +19,10 @@ import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.FactoryBean;
 import org.springframework.beans.factory.InitializingBean;
-import org.springframework.beans.factory.SmartInitializingSingleton;
-import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.boot.availability.AvailabilityChangeEvent;
-import org.springframework.boot.availability.ReadinessState;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.ApplicationContext;
-import org.springframework.context.event.EventListener;
 import org.springframework.core.MethodParameter;
 import org.springframework.core.ResolvableType;
 import org.springframework.core.annotation.MergedAnnotations;
@@ -42,25 +33,14 @@ import org.springframework.util.ObjectUtils;
 import org.springframework.validation.annotation.Validated;
 
 /**
- * Holds the startup checks for annotations that are valid, but don't work where they stand. Each check logs its
- * {@link Pitfall} once for each method. No check fails the start or creates a bean. Thread-safe.
+ * Fails the start if an annotation is valid, but can't work where it stands. Each error names the method and the cure.
+ * No check creates a bean. Thread-safe.
  */
 @NullMarked
-final class AnnotationWarnings implements SmartInitializingSingleton {
-    private static final Log LOG = Log.of(AnnotationWarnings.class);
-
-    /** The results whose work Spring runs after the method has returned. */
-    private static final Set<String> LATER_WORK = Set.of(
-            "java.util.concurrent.Callable",
-            "org.springframework.boot.ApplicationRunner",
-            "org.springframework.boot.CommandLineRunner",
-            "org.springframework.web.context.request.async.WebAsyncTask");
-
-    private final ApplicationContext context;
+final class PlacementChecks {
     private final ConfigurableListableBeanFactory beans;
     private final AttributeResolver resolver;
     private final CircularBeans circular;
-    private final Set<List<Object>> warned = ConcurrentHashMap.newKeySet();
 
     /** The checked combinations of a class and a bean definition, so that a prototype is checked only once. */
     private final Set<List<Object>> checked = ConcurrentHashMap.newKeySet();
@@ -68,13 +48,9 @@ final class AnnotationWarnings implements SmartInitializingSingleton {
     /** The first bean of each job, by the job's name. */
     private final Map<String, Owner> owners = new ConcurrentHashMap<>();
 
-    /** The jobs and listeners of the lazy beans, by the names of these beans. */
-    private volatile Map<String, List<AnnotatedMethod<?>>> lazy = Map.of();
-
     private record Owner(String name, Object bare) {}
 
-    AnnotationWarnings(ApplicationContext context, ConfigurableListableBeanFactory beans, CircularBeans circular) {
-        this.context = context;
+    PlacementChecks(ApplicationContext context, ConfigurableListableBeanFactory beans, CircularBeans circular) {
         this.beans = beans;
         this.resolver = AttributeResolver.of(context);
         this.circular = circular;
@@ -92,57 +68,53 @@ final class AnnotationWarnings implements SmartInitializingSingleton {
         if ((methods.isEmpty() && !Proxy.isProxyClass(bean.getClass())) || bean instanceof AopInfrastructureBean) {
             return;
         }
-        tolerantly(name, () -> {
-            boolean isNew = checked.add(List.of(bean.getClass(), beans.containsBeanDefinition(name) ? name : ""));
-            if (isNew) {
-                methods.forEach(source -> checkMethod(bean, name, source));
-                checkInterfaces(bean);
+        List<Object> kind = List.of(bean.getClass(), beans.containsBeanDefinition(name) ? name : "");
+        if (!checked.contains(kind)) {
+            methods.forEach(source -> checkMethod(bean, name, source));
+            checkInterfaces(bean);
+            checked.add(kind);
+        }
+        for (AnnotatedMethod<?> source : methods) {
+            if (source.annotation() instanceof RunOnce job) {
+                checkTwins(new Owner(name, CircularBeans.bare(bean)), source, job);
             }
-            for (AnnotatedMethod<?> source : methods) {
-                if (source.annotation() instanceof RunOnce job) {
-                    checkTwins(new Owner(name, CircularBeans.bare(bean)), source, job);
-                }
-            }
-        });
+        }
     }
 
     /** Checks a bean that Spring has created before the starter's post-processors. */
     void checkEarlyBean(Object bean, String name) {
-        tolerantly(name, () -> {
-            Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
-            List<AnnotatedMethod<?>> methods = new ArrayList<>(AnnotatedMethod.all(type, WithLock.class, resolver));
-            methods.addAll(AnnotatedMethod.all(type, RunOnce.class, resolver));
-            checkBean(bean, name, methods);
-        });
+        Class<?> type = AopProxyUtils.ultimateTargetClass(bean);
+        List<AnnotatedMethod<?>> methods = new ArrayList<>(AnnotatedMethod.all(type, WithLock.class, resolver));
+        methods.addAll(AnnotatedMethod.all(type, RunOnce.class, resolver));
+        checkBean(bean, name, methods);
     }
 
     private void checkMethod(Object bean, String name, AnnotatedMethod<?> source) {
         Method method = source.method();
-        if (hasActiveSchedule(source)) {
-            if (!ScheduledJob.isScheduled(method)) {
-                warn(Pitfall.INHERITED, source);
-            } else if (circular.isLeftBare(bean, name)) {
-                warn(Pitfall.CYCLE, source);
-            }
+        boolean isScheduled = ScheduledJob.isScheduled(method);
+        if (!isScheduled && source.annotation() instanceof RunOnce && hasActiveSchedule(source)) {
+            throw source.wrong("Spring never schedules it, because @Scheduled is not inherited from an interface or an"
+                    + " overridden method. Repeat @Scheduled on the bean's own method, with cron = \"-\" if it is"
+                    + " not meant to run");
+        }
+        if (isScheduled && circular.isLeftBare(bean, name) && hasActiveSchedule(source)) {
+            throw source.wrong("its bean is part of a circular reference, and Spring schedules it without its proxy, so"
+                    + " every instance would run it without the lock. Move the method to a bean of its own, or break"
+                    + " the cycle with @Lazy");
         }
         // A method that only inherits its annotation may be that of a decorator, which calls the real proxy.
         if (!(bean instanceof SpringProxy)
                 && !method.getDeclaringClass().isInterface()
                 && MergedAnnotations.from(method).isPresent(source.annotation().annotationType())) {
-            warn(Pitfall.PROXY, source);
+            throw source.wrong("its bean has no proxy, so calls would take no lock. Spring doesn't proxy aspects,"
+                    + " post-processors, or the beans that they need early. Move the method to an ordinary bean, and"
+                    + " inject that with @Lazy");
         }
         if (isLifecycleMethod(name, source)) {
-            warn(Pitfall.LIFECYCLE, source);
-        }
-        if (LATER_WORK.contains(method.getReturnType().getName())) {
-            warn(Pitfall.RESULT, source);
-        }
-        if (ResultKind.isFlowWithoutBridge(method) && warned.add(List.of(ResultKind.FLOW, source.name()))) {
-            Log.of(WithLock.class)
-                    .warn(
-                            "@WithLock on {}: the lock is released before the Flow is collected. Add"
-                                    + " kotlinx-coroutines-reactor to hold it during the collection",
-                            source.name());
+            throw source.wrong("Spring calls it without the proxy when it initializes or destroys the bean, so that"
+                    + " call would take no lock. Call it from an @EventListener of ApplicationReadyEvent or"
+                    + " ContextClosedEvent instead, or move the locked work to another bean. If Spring has only"
+                    + " inferred that it is a destroy method, write @Bean(destroyMethod = \"\")");
         }
     }
 
@@ -179,7 +151,10 @@ final class AnnotationWarnings implements SmartInitializingSingleton {
                 // An inherited method may belong to a repository's fragment, whose implementation is a bean of its own.
                 jobsAndListeners(type).stream()
                         .filter(source -> source.method().getDeclaringClass() == type)
-                        .forEach(source -> warn(Pitfall.REPOSITORY, source));
+                        .forEach(source -> {
+                            throw source.wrong("it would never start, because only an interface of a proxy, such as a"
+                                    + " repository, has the method. Move the method to an ordinary bean");
+                        });
             }
         }
     }
@@ -192,7 +167,9 @@ final class AnnotationWarnings implements SmartInitializingSingleton {
             if (first.bare != bean.bare
                     && (!first.name.equals(bean.name)
                             || (beans.containsBeanDefinition(bean.name) && beans.isPrototype(bean.name)))) {
-                warn(Pitfall.TWINS, source, " is the job of the beans '" + first.name + "' and '" + bean.name + "'");
+                throw source.wrong("it is the job of the beans '" + first.name + "' and '" + bean.name + "', but only"
+                        + " one of them would run for each tick. Give each bean its own class and job name, or let one"
+                        + " job call them all");
             }
         }
     }
@@ -208,16 +185,16 @@ final class AnnotationWarnings implements SmartInitializingSingleton {
 
     /** Checks a listener, which is called through the given bean. */
     void checkListener(Object bean, AnnotatedMethod<QueueListener> source) {
-        tolerantly(source.name(), () -> {
-            for (MethodParameter parameter :
-                    new org.springframework.core.annotation.AnnotatedMethod(source.method()).getMethodParameters()) {
-                boolean hasRules = annotationsOf(parameter).anyMatch(AnnotationWarnings::isValidationRule);
-                // Unlike a controller, method validation ignores @Validated on a parameter.
-                if (hasRules ? !validatesCalls(bean) : parameter.hasParameterAnnotation(Validated.class)) {
-                    warn(Pitfall.VALIDATION, source);
-                }
+        for (MethodParameter parameter :
+                new org.springframework.core.annotation.AnnotatedMethod(source.method()).getMethodParameters()) {
+            boolean hasRules = annotationsOf(parameter).anyMatch(PlacementChecks::isValidationRule);
+            // Unlike a controller, method validation ignores @Validated on a parameter.
+            if (hasRules ? !validatesCalls(bean) : parameter.hasParameterAnnotation(Validated.class)) {
+                throw source.wrong("Spring doesn't validate its parameters, so it would also get invalid messages. Put"
+                        + " @Validated on the class and @Valid on the parameter, and add"
+                        + " spring-boot-starter-validation. If you validate them yourself, remove their annotations");
             }
-        });
+        }
     }
 
     /** Returns the annotations of a parameter and of its type arguments, as in {@code List<@Valid Order>}. */
@@ -250,40 +227,6 @@ final class AnnotationWarnings implements SmartInitializingSingleton {
         return false;
     }
 
-    // Lazy beans
-
-    /** Inspects the lazy beans while Spring still has its caches of methods and annotations. */
-    @Override
-    public void afterSingletonsInstantiated() {
-        Map<String, List<AnnotatedMethod<?>>> found = new LinkedHashMap<>();
-        for (String name : beans.getBeanDefinitionNames()) {
-            if (!beans.containsSingleton(name)) {
-                tolerantly(name, () -> {
-                    BeanDefinition definition = beans.getMergedBeanDefinition(name);
-                    Class<?> type =
-                            definition.isSingleton() && !definition.isAbstract() ? beans.getType(name, false) : null;
-                    if (type != null) {
-                        found.put(name, jobsAndListeners(type));
-                    }
-                });
-            }
-        }
-        lazy = found;
-    }
-
-    /** Warns of the lazy beans that neither a runner nor a listener of {@code ApplicationReadyEvent} has used. */
-    @EventListener
-    void readinessChanged(AvailabilityChangeEvent<ReadinessState> event) {
-        if (event.getSource() == context && event.getState() == ReadinessState.ACCEPTING_TRAFFIC) {
-            lazy.forEach((name, methods) -> {
-                if (!methods.isEmpty() && !beans.containsSingleton(name)) {
-                    methods.forEach(source -> warn(Pitfall.LAZY, source));
-                }
-            });
-            lazy = Map.of();
-        }
-    }
-
     /** Returns the jobs and listeners of a class that the application hasn't switched off. */
     private List<AnnotatedMethod<?>> jobsAndListeners(Class<?> type) {
         List<AnnotatedMethod<?>> found = new ArrayList<>();
@@ -308,24 +251,5 @@ final class AnnotationWarnings implements SmartInitializingSingleton {
     /** Resolves the placeholders of an attribute, but not its expressions, which could create a lazy bean. */
     private String resolve(String attribute) {
         return resolver.environment().resolvePlaceholders(attribute).strip();
-    }
-
-    private void warn(Pitfall pitfall, AnnotatedMethod<?> source) {
-        warn(pitfall, source, "");
-    }
-
-    private void warn(Pitfall pitfall, AnnotatedMethod<?> source, String detail) {
-        if (warned.add(List.of(pitfall, source.name()))) {
-            pitfall.warn(source.title() + detail);
-        }
-    }
-
-    /** Runs a check that may fail, for example because the class of an unused bean lacks one of its libraries. */
-    private static void tolerantly(String subject, Runnable check) {
-        try {
-            check.run();
-        } catch (RuntimeException | LinkageError failed) {
-            LOG.debug("Could not check the annotations of {}", subject, failed);
-        }
     }
 }

@@ -2,12 +2,10 @@ package io.sinkron.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
 import io.sinkron.Sinkron;
-import io.sinkron.spring.support.Pitfall;
 import jakarta.annotation.PostConstruct;
 import jakarta.annotation.PreDestroy;
 import java.lang.annotation.ElementType;
@@ -23,18 +21,16 @@ import org.aopalliance.intercept.MethodInvocation;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.slf4j.LoggerFactory;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.aop.support.annotation.AnnotationMatchingPointcut;
+import org.springframework.beans.factory.BeanCreationException;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.ApplicationRunner;
-import org.springframework.boot.availability.AvailabilityChangeEvent;
-import org.springframework.boot.availability.ReadinessState;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
@@ -49,9 +45,9 @@ import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
 import org.springframework.validation.annotation.Validated;
 
-/** An annotation that can't work where it stands gets one warning at startup, and a correct one gets none. */
+/** An annotation that can't work where it stands fails the start, and a correct one doesn't. */
 @Timeout(120)
-class AnnotationWarningsTest {
+class PlacementChecksTest {
     private static final String YEARLY = "0 0 0 1 1 *";
     private static final Sinkron NODE = Sinkron.inMemory();
 
@@ -63,51 +59,41 @@ class AnnotationWarningsTest {
     @EnableScheduling
     static class Scheduling {}
 
-    /** Starts and stops an application, and returns the lines of a logger. */
-    private static List<String> warnings(String logger, Consumer<ConfigurableApplicationContext> use, Object... parts) {
-        try (Logs logs = new Logs(logger)) {
-            try (var app =
-                    Apps.start(Stream.concat(Stream.of(NODE), Stream.of(parts)).toArray())) {
-                use.accept(app);
-                AvailabilityChangeEvent.publish(app, ReadinessState.ACCEPTING_TRAFFIC);
-                AvailabilityChangeEvent.publish(app, ReadinessState.ACCEPTING_TRAFFIC);
-            }
-            return logs.with("WARN");
+    private static List<Object> withNode(Object... parts) {
+        return Stream.concat(Stream.of(NODE), Stream.of(parts)).toList();
+    }
+
+    private static void assertStarts(Consumer<ConfigurableApplicationContext> use, Object... parts) {
+        try (Logs logs = new Logs();
+                var app = Apps.start(withNode(parts).toArray())) {
+            use.accept(app);
+            assertEquals(List.of(), logs.with("WARN"));
         }
     }
 
-    private static List<String> warnings(Pitfall pitfall, Object... parts) {
-        return warnings(pitfall.logger(), app -> {}, parts);
+    private static void assertRefused(String method, String cure, Object... parts) {
+        Apps.refused(withNode(parts), "$" + method + ": ", cure);
     }
 
-    private static void assertNoWarning(Consumer<ConfigurableApplicationContext> use, Object... parts) {
-        assertEquals(List.of(), warnings("io.sinkron.spring.warnings", use, parts));
-    }
-
-    /** Asserts that there is one warning for each of these methods, and no other. */
-    private static void assertNamed(List<String> warnings, String... methods) {
-        assertEquals(
-                Stream.of(methods).sorted().toList(),
-                warnings.stream()
-                        .map(line -> line.replaceFirst("^WARN @\\w+ on [\\w.]+\\$([\\w.]+).*", "$1"))
-                        .sorted()
-                        .toList(),
-                warnings::toString);
-    }
-
-    static class Seed implements InitializingBean, DisposableBean {
+    static class Filled {
         @PostConstruct
         @WithLock("seed")
         void fill() {}
+    }
 
+    static class Initializing implements InitializingBean {
         @Override
         @WithLock("seed")
         public void afterPropertiesSet() {}
+    }
 
+    static class Emptied {
         @PreDestroy
         @WithLock("seed")
         void empty() {}
+    }
 
+    static class Disposable implements DisposableBean {
         @Override
         @WithLock("seed")
         public void destroy() {}
@@ -124,14 +110,16 @@ class AnnotationWarningsTest {
         public void afterPropertiesSet() {}
     }
 
-    static class Tills {
-        @Bean(initMethod = "open")
-        Till first() {
+    static class OpenedTill {
+        @Bean(initMethod = "open", destroyMethod = "")
+        Till till() {
             return new Till();
         }
+    }
 
-        @Bean(initMethod = "open")
-        Till second() {
+    static class ClosedTill {
+        @Bean
+        Till till() {
             return new Till();
         }
     }
@@ -151,15 +139,13 @@ class AnnotationWarningsTest {
 
     @Test
     void aMethodThatInitializesOrDestroysItsBean() {
-        assertNamed(
-                warnings(Pitfall.LIFECYCLE, Seed.class, Tills.class),
-                "Seed.fill",
-                "Seed.afterPropertiesSet",
-                "Seed.empty",
-                "Seed.destroy",
-                "Till.open",
-                "Till.close");
-        assertNoWarning(app -> app.getBean("prototype"), Till.class, UnmanagedTills.class);
+        assertRefused("Filled.fill", "ApplicationReadyEvent", Filled.class);
+        assertRefused("Initializing.afterPropertiesSet", "ApplicationReadyEvent", Initializing.class);
+        assertRefused("Till.open", "ApplicationReadyEvent", OpenedTill.class);
+        assertRefused("Emptied.empty", "ContextClosedEvent", Emptied.class);
+        assertRefused("Disposable.destroy", "ContextClosedEvent", Disposable.class);
+        assertRefused("Till.close", "destroyMethod", ClosedTill.class);
+        assertStarts(app -> app.getBean("prototype"), Till.class, UnmanagedTills.class);
     }
 
     static class Goodbye {
@@ -175,7 +161,7 @@ class AnnotationWarningsTest {
     @Test
     void aListenerOfTheShutdownTakesItsLock() {
         Goodbye.lock = null;
-        assertNoWarning(app -> {}, Goodbye.class);
+        assertStarts(app -> {}, Goodbye.class);
         assertEquals("goodbye", Goodbye.lock);
     }
 
@@ -184,22 +170,20 @@ class AnnotationWarningsTest {
         Callable<String> later() {
             return () -> "report";
         }
+    }
 
+    static class Runners {
         @Bean
         @WithLock("report")
         ApplicationRunner runner() {
             return arguments -> {};
         }
-
-        @WithLock("report")
-        String now() {
-            return "report";
-        }
     }
 
     @Test
     void aMethodThatReturnsItsWork() {
-        assertNamed(warnings(Pitfall.RESULT, Reports.class), "Reports.later", "Reports.runner");
+        assertRefused("Reports.later", "another bean", Reports.class);
+        assertRefused("Runners.runner", "another bean", Runners.class);
     }
 
     static class Job {
@@ -230,6 +214,12 @@ class AnnotationWarningsTest {
         public void run() {}
     }
 
+    static class SwitchedOff extends Job {
+        @Override
+        @Scheduled(cron = "-")
+        public void run() {}
+    }
+
     /** The compiler adds a bridge method, because this class is public and its superclass is not. */
     public static class Inheriting extends Job {}
 
@@ -240,17 +230,11 @@ class AnnotationWarningsTest {
     }
 
     @Test
-    void aJobThatOnlyInheritsItsScheduleStaysIdle() {
-        assertNamed(
-                warnings(
-                        Pitfall.INHERITED.logger(),
-                        app -> assertTasks(0, app),
-                        Scheduling.class,
-                        Overriding.class,
-                        Implementing.class),
-                "Overriding.run",
-                "Implementing.run");
-        assertNoWarning(app -> assertTasks(3, app), Scheduling.class, Job.class, Repeating.class, Inheriting.class);
+    void aJobThatOnlyInheritsItsSchedule() {
+        assertRefused("Overriding.run", "Repeat @Scheduled", Scheduling.class, Overriding.class);
+        assertRefused("Implementing.run", "Repeat @Scheduled", Scheduling.class, Implementing.class);
+        assertStarts(app -> assertTasks(0, app), Scheduling.class, SwitchedOff.class);
+        assertStarts(app -> assertTasks(3, app), Scheduling.class, Job.class, Repeating.class, Inheriting.class);
     }
 
     static class Repositories {
@@ -263,10 +247,8 @@ class AnnotationWarningsTest {
     }
 
     @Test
-    void aJobOfARepositoryStaysIdle() {
-        assertNamed(
-                warnings(Pitfall.REPOSITORY.logger(), app -> assertTasks(0, app), Scheduling.class, Repositories.class),
-                "JobApi.run");
+    void aJobOfARepository() {
+        assertRefused("JobApi.run", "an ordinary bean", Scheduling.class, Repositories.class);
     }
 
     @Lazy
@@ -281,7 +263,7 @@ class AnnotationWarningsTest {
     /** Its annotations would fail the start, or create another bean, if anything evaluated them. */
     @Lazy
     static class LazyAndWrong {
-        @Scheduled(cron = "#{@'annotationWarningsTest.LazyJob'.toString()}")
+        @Scheduled(cron = "#{@'placementChecksTest.LazyJob'.toString()}")
         @RunOnce("${missing}")
         @SuppressWarnings("unused") // only inspected
         private void run() {}
@@ -289,17 +271,14 @@ class AnnotationWarningsTest {
 
     @Test
     void anUnusedLazyBeanStaysIdle() {
-        try (Logs logs = new Logs(Pitfall.LAZY.logger());
-                var app = Apps.start(NODE, Scheduling.class, LazyJob.class, LazyListener.class, LazyAndWrong.class)) {
-            AvailabilityChangeEvent.publish(app, ReadinessState.ACCEPTING_TRAFFIC);
-            assertNamed(logs.with("WARN"), "LazyJob.run", "LazyListener.take", "LazyAndWrong.run");
+        try (var app = Apps.start(NODE, Scheduling.class, LazyJob.class, LazyListener.class, LazyAndWrong.class)) {
             assertTasks(0, app);
             assertTrue(app.getBean(QueueListenerRegistry.class).ids().isEmpty());
         }
     }
 
     static class LockedTask {
-        @Scheduled(cron = "#{@'annotationWarningsTest.LazyListener'.toString()}")
+        @Scheduled(cron = "#{@'placementChecksTest.LazyListener'.toString()}")
         @WithLock("task")
         void run() {}
     }
@@ -307,14 +286,14 @@ class AnnotationWarningsTest {
     @Test
     void noCheckCreatesALazyBean() {
         try (var app = Apps.start(NODE, LockedTask.class, LazyListener.class)) {
-            assertFalse(app.getBeanFactory().containsSingleton("annotationWarningsTest.LazyListener"));
-            assertTrue(app.containsBean("annotationWarningsTest.LazyListener"));
+            assertFalse(app.getBeanFactory().containsSingleton("placementChecksTest.LazyListener"));
+            assertTrue(app.containsBean("placementChecksTest.LazyListener"));
         }
     }
 
     @Test
     void aLazyBeanThatTheStartUsesIsCorrect() {
-        assertNoWarning(app -> app.getBean(LazyJob.class), Scheduling.class, LazyJob.class);
+        assertStarts(app -> app.getBean(LazyJob.class), Scheduling.class, LazyJob.class);
     }
 
     static class Regions {
@@ -325,11 +304,6 @@ class AnnotationWarningsTest {
 
         @Bean
         Job south() {
-            return new Job();
-        }
-
-        @Bean
-        Job west() {
             return new Job();
         }
     }
@@ -350,17 +324,16 @@ class AnnotationWarningsTest {
 
     @Test
     void beansThatShareAJob() {
-        List<String> warnings = warnings(
-                Pitfall.TWINS.logger(),
-                app -> List.of(1, 2, 3).forEach(each -> app.getBean(PrototypeJob.class)),
+        assertRefused("Job.run", "its own class and job name", Scheduling.class, Regions.class);
+        assertRefused("NamedAlike.run", "NamedJob' and '", Scheduling.class, NamedJob.class, NamedAlike.class);
+        assertStarts(
+                app -> {
+                    app.getBean(PrototypeJob.class);
+                    assertThrows(BeanCreationException.class, () -> app.getBean(PrototypeJob.class));
+                },
                 Scheduling.class,
-                Regions.class,
-                NamedJob.class,
-                NamedAlike.class,
                 PrototypeJob.class);
-        assertNamed(warnings, "Job.run", "NamedAlike.run", "PrototypeJob.run");
-        assertTrue(warnings.toString().matches(".*beans '(north|south|west)' and '(north|south|west)'.*"));
-        assertNoWarning(
+        assertStarts(
                 app -> List.of(ScopedJob.class, PrototypeJob.class).forEach(app::getBean),
                 Scheduling.class,
                 ScopedJob.class,
@@ -368,12 +341,12 @@ class AnnotationWarningsTest {
     }
 
     @Test
-    void jobsAndListenersThatAreSwitchedOffGetNoWarning() {
+    void jobsAndListenersThatAreSwitchedOffAreNotRefused() {
         Object[] idle = {Overriding.class, LazyJob.class, Regions.class, Repositories.class};
-        assertNoWarning(app -> {}, idle);
+        Apps.start(withNode(idle).toArray()).close();
         Stream<Object> off =
                 Stream.of("cron=-", Scheduling.class, "sinkron.listeners.auto-startup=false", LazyListener.class);
-        assertNoWarning(app -> {}, Stream.concat(off, Stream.of(idle)).toArray());
+        assertStarts(app -> {}, Stream.concat(off, Stream.of(idle)).toArray());
     }
 
     /** Bean Validation is not on this module's class path. The starter recognizes its annotation by the name. */
@@ -385,26 +358,30 @@ class AnnotationWarningsTest {
         void declared(@Valid String order);
     }
 
-    static class Unchecked implements Shipping {
-        @QueueListener("unchecked")
-        public void one(@Valid String order) {}
+    static class One {
+        @QueueListener("orders")
+        public void take(@Valid String order) {}
+    }
 
-        @QueueListener("unchecked")
-        public void many(List<@Valid String> orders) {}
+    static class Many {
+        @QueueListener("orders")
+        public void take(List<@Valid String> orders) {}
+    }
 
+    static class Declared implements Shipping {
         @Override
-        @QueueListener("unchecked")
+        @QueueListener("orders")
         public void declared(String order) {}
-
-        @QueueListener("unchecked")
-        public void asInAController(@Validated String order) {}
-
-        @QueueListener("unchecked")
-        public void plain(String order) {}
     }
 
     @Validated
-    static class Checked extends Unchecked {}
+    static class AsInAController {
+        @QueueListener("orders")
+        public void take(@Validated String order) {}
+    }
+
+    @Validated
+    static class Checked extends One {}
 
     static class Validation implements MethodInterceptor {
         @Bean
@@ -421,14 +398,12 @@ class AnnotationWarningsTest {
 
     @Test
     void aListenerWhoseMessagesNothingValidates() {
-        assertNamed(
-                warnings(Pitfall.VALIDATION, Validation.class, Unchecked.class, Checked.class),
-                "Unchecked.one",
-                "Unchecked.many",
-                "Unchecked.declared",
-                "Unchecked.asInAController",
-                "Checked.asInAController");
-        assertEquals(4, warnings(Pitfall.VALIDATION, Checked.class).size(), "without a validator");
+        assertRefused("One.take", "@Validated on the class", Validation.class, One.class);
+        assertRefused("Many.take", "@Validated on the class", Validation.class, Many.class);
+        assertRefused("Declared.declared", "@Validated on the class", Validation.class, Declared.class);
+        assertRefused("AsInAController.take", "@Valid on the parameter", Validation.class, AsInAController.class);
+        assertRefused("Checked.take", "spring-boot-starter-validation", Checked.class);
+        assertStarts(app -> {}, Validation.class, Checked.class);
     }
 
     /** Spring creates this processor, and so its job, before it can make proxies. */
@@ -443,21 +418,7 @@ class AnnotationWarningsTest {
 
     @Test
     void aBeanWithoutAProxy() {
-        assertNamed(warnings(Pitfall.PROXY, Scheduling.class, NamedJob.class, NeedsJobFirst.class), "NamedJob.run");
-        assertNoWarning(app -> assertTasks(1, app), Scheduling.class, NamedJob.class, NeedsJob.class);
-    }
-
-    @Test
-    void oneLoggerSilencesOneKindOfWarning() {
-        Logger logger = (Logger) LoggerFactory.getLogger("io.sinkron.spring.warnings.result");
-        logger.setLevel(Level.OFF);
-        try {
-            String all =
-                    warnings("io.sinkron", app -> {}, Reports.class, Seed.class).toString();
-            assertFalse(all.contains("Reports"), all);
-            assertTrue(all.contains("Seed.fill"), all);
-        } finally {
-            logger.setLevel(null);
-        }
+        assertRefused("NamedJob.run", "@Lazy", Scheduling.class, NamedJob.class, NeedsJobFirst.class);
+        assertStarts(app -> assertTasks(1, app), Scheduling.class, NamedJob.class, NeedsJob.class);
     }
 }
