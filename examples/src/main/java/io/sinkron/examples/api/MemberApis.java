@@ -2,15 +2,13 @@ package io.sinkron.examples.api;
 
 import io.sinkron.cluster.ClusterMember;
 import io.sinkron.cluster.ClusterService;
+import io.sinkron.examples.http.HostNames;
 import java.util.Locale;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /** Decides whether this node can call another member's HTTP API. It makes no DNS lookups, because they may block. */
 @NullMarked
 final class MemberApis {
-    private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d+){3}|\\[(::|(0:){7})1]");
-
     private MemberApis() {}
 
     /** Whether a member is live and has an HTTP address at which this node can reach it. */
@@ -36,7 +34,7 @@ final class MemberApis {
     }
 
     private static boolean isLoopback(String address) {
-        return LOOPBACK.matcher(host(address)).matches();
+        return HostNames.isLoopback(host(address));
     }
 
     private static String host(String address) {

@@ -23,6 +23,7 @@ import org.jspecify.annotations.NullMarked;
 public final class HostNames {
     private static final int MAX_PORT = 65_535;
     private static final Pattern AUTHORITY = Pattern.compile("([\\w-]+(?:\\.[\\w-]+)*\\.?)(?::(\\d{1,5}))?");
+    private static final Pattern LOOPBACK = Pattern.compile("(?i)localhost|127(\\.\\d+){3}|\\[(::|(0:){7})1]");
 
     /** Runs the DNS lookups, which block. The pool has at most one busy thread for each waiting request. */
     private static final Executor LOOK_UPS = Executors.newCachedThreadPool(task -> {
@@ -45,6 +46,11 @@ public final class HostNames {
         }
         Matcher parts = authority(url);
         return parts.matches() && (parts.group(2) == null || Integer.parseInt(parts.group(2)) <= MAX_PORT);
+    }
+
+    /** Returns whether a host, as written in a URL, is {@code localhost} or a loopback address. Looks up no name. */
+    public static boolean isLoopback(String host) {
+        return LOOPBACK.matcher(host).matches();
     }
 
     /** Returns the URL in a form that the JDK accepts. Blocks only if it must replace the host's name. */
