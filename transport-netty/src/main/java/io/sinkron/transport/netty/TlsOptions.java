@@ -25,7 +25,11 @@ import java.util.Objects;
  *
  * <p>The files are read again within a second of a change, and count for new connections. A node logs a warning and
  * keeps its former files if the new ones are invalid, expired or not yet valid, or have other rights. Keys may be RSA,
- * EC or Ed25519. The JDK's own TLS is used even if {@code netty-tcnative} is on the class path. Immutable.
+ * EC or Ed25519. The JDK's own TLS is used even if {@code netty-tcnative} is on the class path.
+ *
+ * <p>A node closes a connection within seconds if the other end's authority is removed from its file. A member also
+ * closes the connection of a client whose certificate has expired, but never that of another member. A node closes
+ * nothing while its own certificate is expired or not signed by one of its authorities. Immutable.
  *
  * @param certificate this node's certificate, with the intermediate ones behind it
  * @param key its private key, PKCS#8, PKCS#1 or SEC1, and not encrypted; only the node should be able to read the file
