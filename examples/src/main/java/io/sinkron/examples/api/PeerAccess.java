@@ -1,8 +1,7 @@
 package io.sinkron.examples.api;
 
-import java.net.http.HttpClient;
-import java.time.Duration;
 import java.util.Optional;
+import javax.net.ssl.SSLContext;
 
 /** How this node calls the HTTP API of the other nodes. Thread-safe. */
 public interface PeerAccess {
@@ -24,11 +23,8 @@ public interface PeerAccess {
         return true;
     }
 
-    /** A client that may call the other nodes. */
-    default HttpClient newClient(Duration connectTimeout) {
-        return HttpClient.newBuilder()
-                .version(HttpClient.Version.HTTP_1_1)
-                .connectTimeout(connectTimeout)
-                .build();
+    /** Returns the TLS settings for calling the other nodes. They are a new object whenever their files have changed. */
+    default Optional<SSLContext> trust() {
+        return Optional.empty();
     }
 }

@@ -13,7 +13,6 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
@@ -29,27 +28,24 @@ import java.util.function.Consumer;
  */
 final class PeerEvents {
     private static final Log LOG = Log.of(PeerEvents.class);
-    private static final Duration PATIENCE = Duration.ofSeconds(3);
     private static final int MAX_EVENT_CHARS = 64 * 1024;
 
     private final ClusterService cluster;
     private final Consumer<byte[]> events;
     private final PeerAccess access;
     private final Map<NodeId, Stream> streams = new ConcurrentHashMap<>();
-    private HttpClient http;
+    private final PeerClient http;
 
     /** @param events takes each event as it came, on any thread */
     PeerEvents(ClusterService cluster, PeerAccess access, Consumer<byte[]> events) {
         this.cluster = cluster;
         this.access = access;
+        this.http = new PeerClient(access);
         this.events = events;
     }
 
     /** Opens the streams that are missing, and ends those of nodes that are gone. */
     void connect() {
-        if (http == null) {
-            http = access.newClient(PATIENCE);
-        }
         Set<NodeId> live = new HashSet<>();
         for (ClusterMember member : cluster.members()) {
             if (MemberApis.canAsk(member, cluster) && !member.id().equals(cluster.self())) {
@@ -86,7 +82,6 @@ final class PeerEvents {
     void disconnect() {
         streams.values().forEach(Stream::cancel);
         streams.clear();
-        http = null;
     }
 
     private final class Stream implements Flow.Subscriber<String> {
@@ -108,7 +103,7 @@ final class PeerEvents {
                 }
                 return HttpResponse.BodySubscribers.fromLineSubscriber(this);
             };
-            HttpClient client = http;
+            HttpClient client = http.get();
             call = Pending.of(HostNames.resolveAsync(URI.create(access.url(Api.http(member)) + "/events")))
                     .then(url -> Pending.of(client.sendAsync(request.uri(url).build(), reader)));
             call.whenDone((answer, failure) -> hasEnded = true, Runnable::run);

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
@@ -21,11 +22,18 @@ public final class Pending<T> {
     /** The future from which the result is made. */
     private final CompletableFuture<?> source;
 
+    private final BooleanSupplier isAllowed;
+
     private Pending(CompletableFuture<T> result, Runnable cancelSource) {
-        this(result, result, cancelSource);
+        this(result, result, cancelSource, () -> true);
     }
 
-    private Pending(CompletableFuture<T> result, CompletableFuture<?> source, Runnable cancelSource) {
+    private Pending(
+            CompletableFuture<T> result,
+            CompletableFuture<?> source,
+            Runnable cancelSource,
+            BooleanSupplier isAllowed) {
+        this.isAllowed = isAllowed;
         this.result = result;
         this.source = source;
         this.cancelSource = cancelSource;
@@ -49,23 +57,34 @@ public final class Pending<T> {
 
     /** The result, changed. */
     public <U> Pending<U> map(Function<? super T, ? extends U> change) {
-        return new Pending<>(result.thenApply(change), source, cancelSource);
+        return new Pending<>(result.thenApply(change), source, cancelSource, isAllowed);
     }
 
     /** The result of a second call that is made when this one has its result; not made at all if this was cancelled before. */
     public <U> Pending<U> then(Function<? super T, Pending<U>> next) {
         Link<U> link = new Link<>();
         CompletableFuture<U> chained = result.thenCompose(value -> link.start(() -> next.apply(value)));
-        return new Pending<>(chained, source, () -> {
+        Runnable cancelBoth = () -> {
             cancelSource.run();
             link.cancel();
-        });
+        };
+        return new Pending<>(chained, source, cancelBoth, isAllowed);
     }
 
     /** The result, or what {@code otherwise} makes of the failure. */
     public Pending<T> recover(Function<Throwable, T> otherwise) {
         return new Pending<>(
-                result.exceptionally(failure -> otherwise.apply(unwrapped(failure))), source, cancelSource);
+                result.exceptionally(failure -> otherwise.apply(unwrapped(failure))), source, cancelSource, isAllowed);
+    }
+
+    /** Returns the same result, for a caller whose access lasts only while a condition holds. */
+    Pending<T> onlyWhile(BooleanSupplier condition) {
+        return new Pending<>(result, source, cancelSource, condition);
+    }
+
+    /** Returns whether the caller still has access: see {@link #onlyWhile}. */
+    BooleanSupplier access() {
+        return isAllowed;
     }
 
     /** Cancels the call that this waits for. A result that already exists is still delivered. */

@@ -47,10 +47,7 @@ class RouteRightsTest {
 
     @BeforeEach
     void readDecisions() throws IOException {
-        Files.readAllLines(Path.of("src/test/resources/rights.txt")).stream()
-                .filter(line -> !line.startsWith("#"))
-                .map(line -> line.split(" +", 2))
-                .forEach(words -> decisions.put(words[1], words[0]));
+        decisions.putAll(RouteAccessTest.decisions("rights.txt"));
         serve(FILE);
     }
 

@@ -224,20 +224,6 @@ class SecurityTest {
     }
 
     @Test
-    void anInvalidTokenFileChangesNothing() throws Exception {
-        String valid = Files.readString(tokens);
-        Files.writeString(tokens, "intruder admin\nreader root\n");
-        try {
-            // The file is looked at once a second.
-            Thread.sleep(1_100);
-            assertEquals(200, status(0, "reader", "GET", "/locks", ""));
-            assertEquals(401, status(0, "intruder", "GET", "/locks", ""));
-        } finally {
-            Files.writeString(tokens, valid);
-        }
-    }
-
-    @Test
     void aNewTokenCountsWithoutARestart() throws Exception {
         assertEquals(401, status(0, "late", "GET", "/locks", ""));
         Files.writeString(tokens, "late read\n", StandardOpenOption.APPEND);

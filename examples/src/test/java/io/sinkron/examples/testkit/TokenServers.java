@@ -7,9 +7,11 @@ import io.sinkron.examples.server.HostPort;
 import io.sinkron.examples.server.NodeConfig;
 import io.sinkron.examples.server.Security;
 import io.sinkron.examples.server.ServerNode;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -26,9 +28,13 @@ public final class TokenServers implements AutoCloseable {
 
     /** Writes the file {@code tokens} into the directory, starts the servers, and waits until they serve. */
     public TokenServers(int count, Path directory, String tokens) throws Exception {
-        Path file = Files.writeString(directory.resolve("tokens"), tokens);
+        this(directory, Collections.nCopies(count, withTokens(directory, tokens)));
+    }
+
+    /** Starts one server for each of these settings, and waits until they serve. */
+    public TokenServers(Path directory, List<Security> settings) throws Exception {
         SortedMap<NodeId, HostPort> peers = new TreeMap<>();
-        for (int port : LocalNodes.freePorts(count)) {
+        for (int port : LocalNodes.freePorts(settings.size())) {
             peers.put(NodeId.of("n" + (peers.size() + 1)), new HostPort("127.0.0.1", port));
         }
         for (NodeId id : peers.keySet()) {
@@ -49,11 +55,16 @@ public final class TokenServers implements AutoCloseable {
                     new HostPort("127.0.0.1", 0),
                     HttpLimits.DEFAULT,
                     Set.of(),
-                    new Security(Optional.empty(), Optional.of(file)))));
+                    settings.get(nodes.size()))));
         }
         for (ServerNode node : nodes) {
             node.whenReady().toCompletableFuture().get(60, TimeUnit.SECONDS);
         }
+    }
+
+    /** Writes the file {@code tokens} into the directory, and returns the settings of a server that uses it. */
+    public static Security withTokens(Path directory, String tokens) throws IOException {
+        return new Security(Optional.empty(), Optional.of(Files.writeString(directory.resolve("tokens"), tokens)));
     }
 
     /** Returns the address of a server's API, counted from 0. */
