@@ -19,7 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** An application's own store that was written against release 0.2.0, in a cluster of the newest level. */
+/** An application's own store that implements level 2, in a cluster of the newest level. */
 class EarlierQueueStoreTest {
     private static final class EarlierStore implements QueueStore {
         private final TableQueueStore tables = new TableQueueStore();
@@ -42,6 +42,16 @@ class EarlierQueueStoreTest {
 
         @Override
         public void close() {}
+
+        @Override
+        public CompletionStage<Void> belongsTo(long clusterId) {
+            return CompletableFuture.completedFuture(null);
+        }
+
+        @Override
+        public int highestLevel() {
+            return 2;
+        }
     }
 
     @Test
@@ -55,8 +65,11 @@ class EarlierQueueStoreTest {
             MessageQueue<String> queue = node.queue("q", Codec.utf8());
             assertThrows(BadRequestException.class, () -> queue.reconfigure(settings -> settings.maxBytes(1)));
             queue.reconfigure(settings -> settings.maxDeliveries(2));
-            queue.sendLatest("key", "earlier", Duration.ZERO);
-            queue.sendLatest("key", "later", Duration.ZERO);
+            String noVersions = assertThrows(
+                            BadRequestException.class, () -> queue.sendLatest("key", "refused", Duration.ZERO))
+                    .getMessage();
+            assertTrue(noVersions.contains("sendLatest needs a QueueStore whose highestLevel() is 4"), noVersions);
+            queue.send("job");
 
             Delivery<String> job = queue.receive(2, Duration.ZERO).get(0);
             String refusal = assertThrows(BadRequestException.class, () -> job.postpone(Duration.ZERO))
@@ -67,7 +80,7 @@ class EarlierQueueStoreTest {
             CompletableFuture<String> handled = new CompletableFuture<>();
             ConsumerOptions options = ConsumerOptions.defaults().rate(5, Duration.ofSeconds(1));
             queue.subscribe(again -> handled.complete(again.value()), options);
-            assertEquals("later", handled.get(30, TimeUnit.SECONDS));
+            assertEquals("job", handled.get(30, TimeUnit.SECONDS));
         }
     }
 }

@@ -52,6 +52,16 @@ class MailboxShareTest {
 
         @Override
         public void close() {}
+
+        @Override
+        public CompletionStage<Void> belongsTo(long clusterId) {
+            return CompletableFuture.completedFuture(null);
+        }
+
+        @Override
+        public int highestLevel() {
+            return 2;
+        }
     }
 
     @Test

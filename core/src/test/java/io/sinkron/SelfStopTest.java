@@ -15,6 +15,7 @@ import io.sinkron.wal.FileLogStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.AfterEach;
@@ -43,6 +44,21 @@ class SelfStopTest {
 
         @Override
         public void close() {}
+
+        @Override
+        public void configure(NodeId self, Map<NodeId, String> members) {}
+
+        @Override
+        public void peers(Map<NodeId, String> addresses) {}
+
+        @Override
+        public void belongsTo(long clusterId) {}
+
+        @Override
+        public void featureLevelIs(int level) {}
+
+        @Override
+        public void renumbered(long incarnation) {}
     }
 
     private final Logger log = (Logger) LoggerFactory.getLogger("io.sinkron.runtime");

@@ -63,6 +63,11 @@ class ShutdownTest {
 
         @Override
         public void close() {}
+
+        @Override
+        public CompletionStage<Void> belongsTo(long clusterId) {
+            return CompletableFuture.completedFuture(null);
+        }
     }
 
     @BeforeEach

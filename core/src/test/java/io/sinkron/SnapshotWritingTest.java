@@ -72,6 +72,11 @@ class SnapshotWritingTest {
         public void close() throws IOException {
             inner.close();
         }
+
+        @Override
+        public long outnumber(long latest) {
+            return latest + 1;
+        }
     };
 
     private final class SlowSink implements SnapshotSink {

@@ -58,6 +58,11 @@ class StorageFailureTest {
         public void close() throws IOException {
             inner.close();
         }
+
+        @Override
+        public long outnumber(long latest) {
+            return latest + 1;
+        }
     }
 
     // covers raft W21

@@ -41,17 +41,16 @@ public sealed interface StoreRequest {
      * @param clusterMillis the cluster's time, for an external store; 0 if it isn't known
      * @param isUrgent whether a change of the serving members is waiting for these operations, so that even a full
      *     store should accept them: see {@link io.sinkron.spi.MemoryStore#save}
-     * @param level the cluster's feature level, for an external store; 0 if it isn't known
      */
-    record Memory(List<MemoryOp> operations, long clusterMillis, boolean isUrgent, int level) implements StoreRequest {
+    record Memory(List<MemoryOp> operations, long clusterMillis, boolean isUrgent) implements StoreRequest {
         /** Creates a request that a full store may refuse. */
-        public Memory(List<MemoryOp> operations, long clusterMillis, int level) {
-            this(operations, clusterMillis, false, level);
+        public Memory(List<MemoryOp> operations, long clusterMillis) {
+            this(operations, clusterMillis, false);
         }
 
-        /** Creates a request for which the cluster's time and feature level are unknown or not needed. */
+        /** Creates a request for which the cluster's time is unknown or not needed. */
         public Memory(List<MemoryOp> operations) {
-            this(operations, 0, 0);
+            this(operations, 0);
         }
     }
 

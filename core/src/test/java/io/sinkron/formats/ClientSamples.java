@@ -98,7 +98,6 @@ public final class ClientSamples {
                 new ClientMessage.Ping(-1),
                 new ClientMessage.AskGrants(),
                 new ClientMessage.Cancel(1),
-                new ClientMessage.Confirm(2),
                 new ClientMessage.ConfirmEach(List.of(1L, 300L)),
                 new ClientMessage.Subscribe(),
                 new ClientMessage.Unsubscribe()));

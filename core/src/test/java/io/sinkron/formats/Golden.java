@@ -2,7 +2,7 @@ package io.sinkron.formats;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.sinkron.wire.MessageWire;
+import io.sinkron.common.FeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,7 +39,7 @@ public final class Golden {
 
     /** Returns the frozen bytes of the present level, to make other inputs of. */
     public List<byte[]> samples() throws IOException {
-        return read(file(MessageWire.VERSIONS.max())).values().stream()
+        return read(file(FeatureLevel.HIGHEST)).values().stream()
                 .map(HexFormat.of()::parseHex)
                 .toList();
     }
@@ -55,7 +55,7 @@ public final class Golden {
 
     /** Compares what was added with the present level's file, or writes that file if this was asked for. Then reads the files of all levels. */
     public void check(Reader reader) throws Exception {
-        Path present = file(MessageWire.VERSIONS.max());
+        Path present = file(FeatureLevel.HIGHEST);
         if ("refresh".equals(System.getProperty(REFRESH))) {
             Files.createDirectories(present.getParent());
             Files.writeString(present, text(lines));
@@ -69,7 +69,7 @@ public final class Golden {
                 text(changed),
                 "These encodings have changed. See docs/internals/storage.md, then run the tests with -D" + REFRESH
                         + "=refresh");
-        for (int level = MessageWire.VERSIONS.min(); level <= MessageWire.VERSIONS.max(); level++) {
+        for (int level = FeatureLevel.V1; level <= FeatureLevel.HIGHEST; level++) {
             for (Map.Entry<String, String> line : read(file(level)).entrySet()) {
                 try {
                     reader.read(line.getKey(), HexFormat.of().parseHex(line.getValue()), level);

@@ -27,7 +27,6 @@ import io.sinkron.node.client.ClientNode;
 import io.sinkron.node.client.ClientOptions;
 import io.sinkron.runtime.Findings;
 import io.sinkron.runtime.StatusFindings;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -108,18 +107,6 @@ class ClientMembersTest {
             assertEquals(found, StatusFindings.ofClient(client.node, group.members.now()));
             assertEquals(found.contains(away) ? List.of("Redis is away") : List.of(), client.reasons());
         }
-    }
-
-    @Test
-    void aClientWaitsUntilTheClusterHasTheFeatureLevelForClients() {
-        NodeId old = MEMBERS.get(2);
-        group = new ClientGroup(
-                options -> options.withLevel(options.self().equals(old) ? 1 : 2).withUpgradeDelay(Duration.ZERO));
-        Client client = group.client("n1");
-        assertTrue(client.reasons().get(0).contains("needs the feature level 2"), client.reasons()::toString);
-        group.members.reconfigure(N1, MembershipChange.remove(old), 10 * SECOND);
-        group.advance(8 * SECOND);
-        assertEquals(List.of(), client.reasons());
     }
 
     @Test

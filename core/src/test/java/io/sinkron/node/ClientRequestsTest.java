@@ -16,7 +16,6 @@ import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.MembershipChange;
-import io.sinkron.common.ClientVersion;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockOwner;
@@ -97,7 +96,7 @@ class ClientRequestsTest {
     }
 
     private List<Long> confirmations() {
-        return member.times(ClientMessage.Confirm.class);
+        return member.times(ClientMessage.ConfirmEach.class);
     }
 
     private long acquire(long waitMillis) {
@@ -168,13 +167,11 @@ class ClientRequestsTest {
     }
 
     @Test
-    void aPurgeOfRedrivenMessagesNeedsANewMemberAndIsNeverRepeated() {
+    void aPurgeOfRedrivenMessagesIsNeverRepeated() {
         Request purge = (id, deadline) -> new Call.Queue(id, deadline, "q", new QueueRequest.PurgeWithRedriven());
-        assertInstanceOf(Refusal.BadRequest.class, member.answer(member.call(9_000, purge)));
-        ScriptedMember present = new ScriptedMember().welcome(ALONE, ClientVersion.V4);
-        long call = present.call(9_000, purge);
-        present.reset();
-        assertInstanceOf(Refusal.OutcomeUnknown.class, present.answer(call));
+        long call = member.call(9_000, purge);
+        member.reset();
+        assertInstanceOf(Refusal.OutcomeUnknown.class, member.answer(call));
     }
 
     @Test

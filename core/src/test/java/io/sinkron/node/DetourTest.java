@@ -52,14 +52,14 @@ class DetourTest {
     void itCarriesNeitherALeaseNorAnotherDetour() {
         MessageWire wire = new MessageWire();
         Detour detour = new Detour(N2, 1, N3, QUESTION);
-        byte[] whole = wire.encode(detour, FeatureLevel.V6);
-        int header = whole.length - wire.encode(QUESTION, FeatureLevel.V6).length;
+        byte[] whole = wire.encode(detour, FeatureLevel.HIGHEST);
+        int header = whole.length - wire.encode(QUESTION, FeatureLevel.HIGHEST).length;
         for (Message carried : List.of(new LeaseReturned(1), detour)) {
             ByteBuffer bytes = ByteBuffer.allocate(100)
                     .put(whole, 0, header)
-                    .put(wire.encode(carried, FeatureLevel.V6))
+                    .put(wire.encode(carried, FeatureLevel.HIGHEST))
                     .flip();
-            assertThrows(MalformedMessageException.class, () -> wire.decode(bytes, FeatureLevel.V6));
+            assertThrows(MalformedMessageException.class, () -> wire.decode(bytes, FeatureLevel.HIGHEST));
         }
     }
 }

@@ -386,14 +386,6 @@ class DirectQueueCallsTest {
     }
 
     @Test
-    void featureLevelOneHasNoDirectCalls() {
-        startUnawaited(options -> options.withLevel(1));
-        ask(caller, send("m"));
-        ask(caller, ack(ask(caller, RECEIVE)));
-        assertEquals(3, requestsToOwners);
-    }
-
-    @Test
     void aNodeThatSkipsItsCommandByASnapshotGetsTheBodies() {
         startUnawaited(DirectQueueCallsTest::withShortLog);
         ask(caller, send("a"));

@@ -13,18 +13,21 @@ import org.junit.jupiter.api.Test;
 /** A cluster with nodes of two releases uses a feature level that all members support. */
 class FeatureLevelTest {
     private static final long SECOND = 1_000_000_000L;
+    private static final int OLD = FeatureLevel.V7;
+    private static final int NEW = FeatureLevel.V8;
     private static final NodeId N1 = NodeId.of("n1");
     private static final NodeId N2 = NodeId.of("n2");
     private static final NodeId N3 = NodeId.of("n3");
     private static final NodeId N4 = NodeId.of("n4");
 
-    /** The first two nodes support levels 1 and 2, the third one only level 1. */
+    /** The first two nodes support the new level, the third one only the old one. */
     private NodeGroup group = mixed(Duration.ZERO);
 
     private static NodeGroup mixed(Duration delay) {
         return new NodeGroup(
                 3,
-                options -> options.withLevel(options.self().equals(N3) ? 1 : 2).withUpgradeDelay(delay));
+                options ->
+                        options.withLevel(options.self().equals(N3) ? OLD : NEW).withUpgradeDelay(delay));
     }
 
     private void assertLevel(int level) {
@@ -37,12 +40,12 @@ class FeatureLevelTest {
 
     private void removeThird() {
         group.reconfigure(N1, MembershipChange.remove(N3), 10 * SECOND);
-        assertLevel(2);
+        assertLevel(NEW);
     }
 
     @Test
     void theLevelRisesWhenAllMembersSupportIt() {
-        assertLevel(1);
+        assertLevel(OLD);
         removeThird();
     }
 
@@ -59,46 +62,46 @@ class FeatureLevelTest {
     @Test
     void theLevelRisesAfterTheDelayWhoeverLeadsMeanwhile() {
         group = mixed(Duration.ofSeconds(25));
-        assertLevel(1);
+        assertLevel(OLD);
         group.reconfigure(N1, MembershipChange.remove(N3), 10 * SECOND);
-        assertLevel(1);
+        assertLevel(OLD);
         group.transfer(N1, Optional.empty(), 10 * SECOND);
-        assertLevel(1);
-        assertLevel(2);
+        assertLevel(OLD);
+        assertLevel(NEW);
     }
 
     @Test
     void theDelayBeginsAgainAfterAMemberWasDown() {
         group = mixed(Duration.ofSeconds(25));
-        assertLevel(1);
+        assertLevel(OLD);
         group.join(N4);
         group.reconfigure(N1, MembershipChange.replace(N3, N4, "h:4"), 10 * SECOND);
-        assertLevel(1);
+        assertLevel(OLD);
         group.cut(N4);
-        assertLevel(1);
+        assertLevel(OLD);
         group.heal(N4);
-        assertLevel(1);
-        assertLevel(1);
-        assertLevel(2);
+        assertLevel(OLD);
+        assertLevel(OLD);
+        assertLevel(NEW);
     }
 
     @Test
     void theLevelWaitsForAMemberThatIsDown() {
-        assertLevel(1);
+        assertLevel(OLD);
         group.cut(N3);
-        assertLevel(1);
+        assertLevel(OLD);
         group.heal(N3);
-        assertLevel(1);
+        assertLevel(OLD);
     }
 
     @Test
     void aNodeOfAnOlderReleaseStopsAndNamesBothLevels() {
         removeThird();
-        group.join(N4, NodeLimits.DEFAULT, 1);
+        group.join(N4, NodeLimits.DEFAULT, OLD);
         group.reconfigure(N1, MembershipChange.addLearner(N4, "h:4"), 10 * SECOND);
         group.advance(3 * SECOND);
         assertEquals(
-                "the cluster has the feature level 2, this release knows levels up to 1; start a newer release on this"
+                "the cluster has the feature level 8, this release knows levels up to 7; start a newer release on this"
                         + " node",
                 group.stopped().get(N4));
     }

@@ -9,16 +9,17 @@ import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
-import io.sinkron.cluster.MembershipChange;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus.StateUse;
 import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.StateContents;
 import io.sinkron.common.FeatureLevel;
+import io.sinkron.formats.FirstLevelLog;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueRequest;
+import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.machine.raft.RaftMessage;
 import io.sinkron.node.log.Applier;
 import io.sinkron.node.state.AnswerTable;
@@ -37,12 +38,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Whatever the replicated state keeps of queues is counted and can be freed. A cluster that got stuck at feature level 1
- * recovers when the level rises.
+ * recovers when this release raises the level, also without its third member.
  */
 class KeptStateTest {
     private static final long SECOND = 1_000_000_000L;
@@ -52,6 +51,7 @@ class KeptStateTest {
     private static final NodeId N3 = NodeId.of("n3");
 
     private NodeGroup group;
+    private FirstLevelLog old;
     private long nonces;
     private int ids;
 
@@ -59,22 +59,23 @@ class KeptStateTest {
         return options.withLimits(options.limits().withStateBudgetBytes(BUDGET).withSnapshotAfterBytes(2L * BUDGET));
     }
 
-    /** The third node holds the cluster at this level. */
-    private void start(int level) {
-        group = new NodeGroup(
-                3,
-                options -> small(options)
-                        .withLevel(options.self().equals(N3) ? level : FeatureLevel.V2)
-                        .withUpgradeDelay(Duration.ZERO));
+    private void start() {
+        group = new NodeGroup(3, KeptStateTest::small);
         group.leader();
         group.advance(SECOND);
-        assertEquals(level, group.node(N1).status().level());
+    }
+
+    /** Makes the operations on queues go to a log of level 1, until {@link #raiseLevel}. */
+    private void startAtLevelOne() {
+        old = new FirstLevelLog(small(NodeOptions.of(N1, List.of(N1, N2, N3))), 1_000_000);
     }
 
     private void raiseLevel() {
-        group.reconfigure(N1, MembershipChange.remove(N3), 10 * SECOND);
+        group = new NodeGroup(old, KeptStateTest::small);
+        old = null;
+        group.end(N3);
         group.advance(10 * SECOND);
-        assertEquals(FeatureLevel.V2, group.node(N1).status().level());
+        assertEquals(FeatureLevel.LOWEST_SERVED, group.node(N1).status().level());
         assertEquals(group.node(N1).stateHash(), group.node(N2).stateHash());
     }
 
@@ -97,7 +98,11 @@ class KeptStateTest {
     }
 
     private Answer run(String queue, QueueOp op) {
-        return ask(queue, new QueueRequest.Operate(op));
+        return old != null ? old.execute(queue, op) : ask(queue, new QueueRequest.Operate(op));
+    }
+
+    private boolean isFull() {
+        return old != null ? old.state().fullAt() > 0 : use().isFull();
     }
 
     private Answer send(String queue, QueueOp.Remember remember, List<NewMessage> messages) {
@@ -138,7 +143,7 @@ class KeptStateTest {
         while (send(queue, 5_000) instanceof QueueAnswer.Enqueued) {
             sent++;
         }
-        assertTrue(use().isFull());
+        assertTrue(isFull());
         return sent;
     }
 
@@ -168,7 +173,7 @@ class KeptStateTest {
 
     @Test
     void droppedQueuesAndNamesThatWereOnlyAskedForLeaveNothing() {
-        start(FeatureLevel.V2);
+        start();
         assertEquals(200, useNames(200));
         IntStream.range(0, 20).forEach(i -> assertEquals(List.of(), receive("unknown-" + i)));
         assertEmpty();
@@ -176,8 +181,8 @@ class KeptStateTest {
 
     @Test
     void droppedQueuesOfTheFirstLevelAreFreedWhenItRises() {
-        start(FeatureLevel.V1);
-        assertTrue(useNames(200) < 200 && use().isFull());
+        startAtLevelOne();
+        assertTrue(useNames(200) < 200 && isFull());
         raiseLevel();
         assertEmpty();
         assertEquals(10, useNames(10));
@@ -185,7 +190,7 @@ class KeptStateTest {
 
     @Test
     void theOldestIdsOfAllQueuesGoAtAThirdOfTheBudgetWithOneWarning() {
-        start(FeatureLevel.V2);
+        start();
         passIds("quiet", 20);
         group.advance(SECOND);
         for (int i = 0; i < 10; i++) {
@@ -207,7 +212,7 @@ class KeptStateTest {
 
     @Test
     void idempotencyKeysShareThatThird() {
-        start(FeatureLevel.V2);
+        start();
         List<NewMessage> rows =
                 IntStream.range(0, 20).mapToObj(i -> NewMessage.of(Bytes.EMPTY)).toList();
         Answer last = null;
@@ -222,12 +227,11 @@ class KeptStateTest {
 
     @Test
     void idsOfTheFirstLevelShrinkWhenItRisesAndStayKnown() {
-        start(FeatureLevel.V1);
+        startAtLevelOne();
         Answer first = sendIds("events", -1, 1);
         passIds("events", 2_000);
-        assertTrue(use().isFull());
+        assertTrue(isFull());
         QueueOp shorten = new QueueOp.Configure(QueueSettings.defaults().deduplicationWindow(Duration.ofMinutes(1)));
-        assertEquals(FeatureLevel.tooLow("deduplicationWindow", 2, 1), run("events", shorten));
 
         raiseLevel();
         assertTrue(use().contents().deduplicationIds() < 64L * ids);
@@ -239,7 +243,7 @@ class KeptStateTest {
 
     @Test
     void theIdsOfAQueueThatNobodyUsesAreFreedAfterItsWindow() {
-        start(FeatureLevel.V2);
+        start();
         run("events", new QueueOp.Configure(QueueSettings.defaults().deduplicationWindow(Duration.ofSeconds(5))));
         passIds("events", 600);
         group.advance(4 * SECOND);
@@ -251,7 +255,7 @@ class KeptStateTest {
 
     @Test
     void aDiskThatIsFullForAWhileCostsNoIds() {
-        start(FeatureLevel.V2);
+        start();
         passIds("events", 100);
         group.step(N2, new Input.DiskHolds(1));
         group.advance(6 * SECOND);
@@ -261,12 +265,12 @@ class KeptStateTest {
 
     @Test
     void deadLettersAndRedrivenMessagesMoveInAFullCluster() {
-        start(FeatureLevel.V2);
+        start();
         run("jobs", new QueueOp.Configure(QueueSettings.defaults().deadLetterQueue("dead")));
         int sent = fill("jobs");
         run("jobs", new QueueOp.Nack(receipts(receive("jobs")), 0, true, "downstream is away"));
         assertEquals("dead", use().contents().largestQueues().get(0).name());
-        assertTrue(use().isFull());
+        assertTrue(isFull());
         assertEquals(sent, ((QueueAnswer.Redriven) run("dead", new QueueOp.Redrive("again", 0))).count());
         List<Delivery> arrived = receive("again");
         assertEquals(sent, arrived.size());
@@ -276,7 +280,7 @@ class KeptStateTest {
 
     @Test
     void aConsumerGetsItsSessionThoughDeadLettersHaveOutgrownTheBudget() {
-        start(FeatureLevel.V2);
+        start();
         run("jobs", new QueueOp.Configure(QueueSettings.defaults().deadLetterQueue("dead")));
         int sent = 0;
         for (; sendIds("jobs", sent, 20) instanceof QueueAnswer.Enqueued; sent += 20) {
@@ -291,18 +295,16 @@ class KeptStateTest {
 
     @Test
     void aRedriveThatIsStuckAtTheFirstLevelEndsWhenItRises() {
-        start(FeatureLevel.V1);
+        startAtLevelOne();
         int sent = fill("dead");
         run("dead", new QueueOp.Redrive("jobs", 0));
-        group.advance(5 * SECOND);
-        assertEquals(List.of(), receive("jobs"));
         raiseLevel();
         assertEquals(sent, receive("jobs").size());
     }
 
     @Test
     void aClientCannotPassItsMessagesOffAsMoves() {
-        start(FeatureLevel.V2);
+        start();
         fill("jobs");
         NewMessage forged =
                 new NewMessage(Bytes.EMPTY, Map.of(), 4, 0, 0, Optional.of("move:1-1-00"), Optional.empty());
@@ -334,14 +336,12 @@ class KeptStateTest {
                 .orElseThrow();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {FeatureLevel.V1, FeatureLevel.V2})
-    void aNodeRestartsWithItsBudgetAfterOneReceiveOfTheWholeBacklog(int level) {
-        start(level);
+    @Test
+    void aNodeRestartsWithItsBudgetAfterOneReceiveOfTheWholeBacklog() {
+        start();
         String queue = queueOfAFollower();
         assertEquals(fill(queue), receive(queue).size());
-        assertEquals(
-                level == FeatureLevel.V1, use().contents().answers() > BUDGET / 2, "only level 1 keeps the bodies");
+        assertTrue(use().contents().answers() <= BUDGET / 2, "the answer keeps no bodies");
         StoredSnapshot snapshot = snapshotAt(N1);
         Applier restarted = new Applier(Optional.of(snapshot), small(NodeOptions.of(N1, List.of(N1, N2, N3))));
         assertEquals(snapshot.index(), restarted.state().appliedIndex());
@@ -352,24 +352,18 @@ class KeptStateTest {
 
     @Test
     void theBodiesInAnAnswerOfANodeThatIsDownAreFreedWhenTheLevelRises() {
-        start(FeatureLevel.V1);
-        String queue = IntStream.range(0, 100)
-                .mapToObj(i -> "q" + i)
-                .filter(name -> owner(name).equals(N3))
-                .findFirst()
-                .orElseThrow();
-        fill(queue);
-        receive(queue);
-        group.end(N3);
-        group.leader();
-        assertTrue(use().contents().answers() > BUDGET / 2);
+        startAtLevelOne();
+        fill("jobs");
+        QueueOp receive = new QueueOp.Receive(1_000, 0, "", Bytes.wrap(new byte[16]));
+        old.append(N3, new QueueCommand.Execute("jobs", 1, List.of(receive)));
+        assertTrue(old.state().answers().bytes() > BUDGET / 2);
         raiseLevel();
-        assertTrue(use().contents().answers() < BUDGET / 20, use()::toString);
+        assertTrue(use().contents().answers() < BUDGET / 10, use()::toString);
     }
 
     @Test
     void theValuesThatTheCacheReadThroughTheLogAreNotRemembered() {
-        start(FeatureLevel.V2);
+        start();
         MemoryValue value = new MemoryValue(1, false, Bytes.wrap(new byte[50_000]), 0, List.of());
         long call = group.call(
                 N1,

@@ -1,25 +1,23 @@
 package io.sinkron.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.NodeId;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockOwner;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
-import io.sinkron.machine.raft.RaftMessage.CommitNotice;
 import io.sinkron.spi.Message;
 import io.sinkron.spi.QueueOp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Which nodes learn of a commit at once, and how many messages that takes. No time passes unless a test says so. */
@@ -32,8 +30,9 @@ class LeanCommandsTest {
     private NodeId origin;
     private NodeId other;
 
-    private void start(int level) {
-        group = new NodeGroup(3, options -> options.withLevel(level));
+    @BeforeEach
+    void start() {
+        group = new NodeGroup(3, options -> options);
         leader = group.leader();
         List<NodeId> followers = Stream.of("n1", "n2", "n3")
                 .map(NodeId::of)
@@ -64,7 +63,6 @@ class LeanCommandsTest {
 
     @Test
     void aLockCommandOfAFollowerTakesSixMessages() {
-        start(FeatureLevel.V2);
         granted(acquire(origin));
         assertEquals(6, sent.size(), sent::toString);
         assertEquals(applied(leader) - 1, applied(other));
@@ -74,24 +72,12 @@ class LeanCommandsTest {
 
     @Test
     void aLockCommandOfTheLeaderTakesFourMessages() {
-        start(FeatureLevel.V2);
         granted(acquire(leader));
         assertEquals(4, sent.size(), sent::toString);
     }
 
     @Test
-    void noNoticeIsSentAtTheFirstLevel() {
-        start(FeatureLevel.V1);
-        granted(acquire(origin));
-        assertEquals(9, sent.size(), sent::toString);
-        group.call(other, new LockCommand.ReadLock("l"));
-        group.advance(SECOND);
-        assertFalse(sent.stream().anyMatch(CommitNotice.class::isInstance));
-    }
-
-    @Test
     void aWaiterAtAnotherNodeIsGrantedAtOnce() {
-        start(FeatureLevel.V2);
         long token = granted(acquire(origin)).token();
         long waiter = acquire(other);
         group.call(origin, new LockCommand.Release(new LockOwner("s", origin.value()), "l", token, Optional.empty()));
@@ -100,7 +86,6 @@ class LeanCommandsTest {
 
     @Test
     void allNodesApplyAQueueCommandAndAForcedReleaseAtOnce() {
-        start(FeatureLevel.V2);
         long before = applied(leader);
         group.call(origin, new QueueCommand.Execute("q", 1, List.of(new QueueOp.Claim())));
         assertEquals(before + 1, applied(other));
@@ -110,7 +95,6 @@ class LeanCommandsTest {
 
     @Test
     void aCommandSoonAfterAnotherCausesNoTick() {
-        start(FeatureLevel.V2);
         granted(acquire(leader));
         group.step(leader, new Call.Replicate(Long.MAX_VALUE, group.now() + SECOND, new LockCommand.PassTime(), 0));
         assertTrue(group.node(leader).deadline() - group.now() > 0);

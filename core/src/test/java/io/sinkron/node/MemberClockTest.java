@@ -4,14 +4,12 @@ import static io.sinkron.node.ClientGroup.MEMBERS;
 import static io.sinkron.node.ClientGroup.SECOND;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.View;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** Members tell all nodes how far their wall clocks are from the cluster's time. */
@@ -56,10 +54,5 @@ class MemberClockTest {
             assertEquals(List.of(0L), gaps(node.cluster().status().view()));
             assertEquals(Map.of(), node.cluster().members().get(0).metadata());
         }
-    }
-
-    @Test
-    void theGapOfAnEarlierReleaseIsUnknown() {
-        assertEquals(OptionalLong.empty(), new Member(NodeId.of("old"), 1, 1).clockGapMillis());
     }
 }

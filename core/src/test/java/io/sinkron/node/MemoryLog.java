@@ -3,11 +3,13 @@ package io.sinkron.node;
 import io.sinkron.machine.raft.RaftEffects.Fetch;
 import io.sinkron.machine.raft.RaftEffects.SnapshotWrite;
 import io.sinkron.machine.raft.RaftEffects.Write;
+import io.sinkron.spi.LogBatch;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.wal.VolatileLogStore;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.Optional;
 
 /** The disk of a node of {@link NodeGroup}. Writes are durable at once and can be read again. */
 final class MemoryLog {
@@ -28,6 +30,14 @@ final class MemoryLog {
                 SnapshotWrite snapshot = write.snapshot().get();
                 store.saveSnapshot(snapshot.snapshot(), snapshot.freeUpTo());
             }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    void append(List<LogEntry> entries) {
+        try {
+            store.append(new LogBatch(Optional.empty(), 0, entries));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

@@ -3,12 +3,14 @@ package io.sinkron.node;
 import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
+import io.sinkron.cluster.Member;
 import io.sinkron.cluster.MembershipChange;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.cluster.Role;
 import io.sinkron.cluster.Setting;
 import io.sinkron.common.Command.CommandBody;
+import io.sinkron.formats.FirstLevelLog;
 import io.sinkron.machine.cache.CacheAnswer;
 import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.queue.QueueReply;
@@ -85,6 +87,18 @@ final class NodeGroup {
 
     /** The external main memory, for nodes that use one. */
     final ExternalMemory memory = new ExternalMemory();
+
+    /** Starts the founders of an old cluster from its log. */
+    NodeGroup(FirstLevelLog log, UnaryOperator<NodeOptions> options) {
+        List<NodeId> ids =
+                log.state().view().active().members().stream().map(Member::id).toList();
+        for (NodeId id : ids) {
+            start(
+                    options.apply(NodeOptions.of(id, ids)),
+                    new LogStore.Recovered(2, log.hardState(id), Optional.empty(), log.entries()));
+            logs.get(id).append(log.entries());
+        }
+    }
 
     NodeGroup(int size, UnaryOperator<NodeOptions> options) {
         List<NodeId> ids = new ArrayList<>();

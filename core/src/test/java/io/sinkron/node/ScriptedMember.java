@@ -97,7 +97,7 @@ final class ScriptedMember {
 
     /** Opens the client's last attempt to connect. */
     void open() {
-        open(ClientVersion.V1);
+        open(ClientVersion.HIGHEST);
     }
 
     /** As {@link #open()}, with a version of the messages. */
@@ -108,7 +108,7 @@ final class ScriptedMember {
 
     /** Opens and welcomes the client's last attempt, and forgets the effects before that. */
     ScriptedMember welcome(Status status) {
-        return welcome(status, ClientVersion.V1);
+        return welcome(status, ClientVersion.HIGHEST);
     }
 
     /** As {@link #welcome(Status)}, with a version of the messages. */

@@ -14,8 +14,6 @@ import io.sinkron.Refusal;
 import io.sinkron.ServiceKind;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.Setting;
-import io.sinkron.common.FeatureLevel;
-import io.sinkron.common.JobPlan;
 import io.sinkron.common.Rights;
 import io.sinkron.machine.client.ClientIds;
 import io.sinkron.machine.client.ClientMessage;
@@ -38,7 +36,6 @@ import io.sinkron.node.ClientGroup.Pipe;
 import io.sinkron.spi.QueueOp;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
@@ -98,25 +95,6 @@ class ServedClientsTest {
         send(propose(1));
         assertEquals(2, received(Applied.class).size());
         assertEquals(index, group.status(leader).commitIndex());
-    }
-
-    @Test
-    void commandsForJobRecordsDoNotEnterALogBelowTheirLevel() {
-        ClientGroup old = new ClientGroup(options -> options.withLevel(FeatureLevel.V5));
-        NodeId member = old.members.leader();
-        Pipe client = old.stranger(member);
-        long index = old.status(member).commitIndex();
-        long until = old.status(member).clusterTimeMillis() + 60_000;
-        client.send(new Hello(ID));
-        old.members.settle();
-        client.send(new Propose(1, 1, until, false, new LockCommand.ReportJob("j", JobPlan.NONE, 1, Optional.empty())));
-        client.send(new Propose(2, 1, until, false, new LockCommand.ControlJob("j", LockCommand.JobAction.PAUSE, 1)));
-        old.members.settle();
-        Refusal tooLow = FeatureLevel.tooLow("jobs", FeatureLevel.V6, FeatureLevel.V5);
-        assertEquals(
-                List.of(new Applied(1, tooLow), new Applied(2, tooLow)),
-                client.received.stream().filter(Applied.class::isInstance).toList());
-        assertEquals(index, old.status(member).commitIndex());
     }
 
     @Test

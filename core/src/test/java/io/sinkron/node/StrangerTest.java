@@ -199,13 +199,14 @@ class StrangerTest {
         long[] sequence = {0};
         List<byte[]> samples = new ArrayList<>();
         for (Message sample : ClientSamples.ofClient(ID)) {
-            samples.add(wire.encode(sample, 1));
+            samples.add(wire.encode(sample, ClientWire.VERSIONS.max()));
         }
         new Fuzzer("a member", samples)
                 .refusing(MalformedMessageException.class)
                 .allocating(Long.MAX_VALUE / 2, 0)
                 .run(input -> {
-                    Message message = renumbered(wire.decode(ByteBuffer.wrap(input), 1), ++sequence[0]);
+                    Message message =
+                            renumbered(wire.decode(ByteBuffer.wrap(input), ClientWire.VERSIONS.max()), ++sequence[0]);
                     if (!pipe[0].isOpen()) {
                         pipe[0] = greeted(ID);
                     }

@@ -81,6 +81,11 @@ class StorageWriterTest {
         public void close() {
             done.add("close");
         }
+
+        @Override
+        public long outnumber(long latest) {
+            return latest + 1;
+        }
     };
 
     private final StorageWriter writer = new StorageWriter(

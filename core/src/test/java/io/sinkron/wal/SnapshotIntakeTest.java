@@ -116,5 +116,10 @@ class SnapshotIntakeTest {
 
         @Override
         public void close() {}
+
+        @Override
+        public long outnumber(long latest) {
+            return latest + 1;
+        }
     }
 }

@@ -3,26 +3,20 @@ package io.sinkron.wire;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.sinkron.Bytes;
-import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
-import io.sinkron.cache.Durability;
 import io.sinkron.common.ClientVersion;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.formats.ClientSamples;
 import io.sinkron.formats.Fuzzer;
 import io.sinkron.formats.Golden;
 import io.sinkron.formats.LoanSamples;
-import io.sinkron.machine.cache.CacheRequest;
-import io.sinkron.machine.cache.LoanMessage;
 import io.sinkron.machine.client.ClientMessage;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.Message;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** The messages between clients and members: their frozen encodings, and bytes that are nearly one. */
@@ -46,7 +40,7 @@ class ClientWireTest {
             }
         }
         golden.check((name, bytes, level) -> {
-            int version = ClientVersion.ofLevel(level);
+            int version = level == FeatureLevel.V7 ? ClientVersion.V5 : VERSION;
             assertArrayEquals(bytes, wire.encode(wire.decode(ByteBuffer.wrap(bytes), version), version));
         });
     }
@@ -60,28 +54,6 @@ class ClientWireTest {
                     assertEquals(message, wire.decode(ByteBuffer.wrap(wire.encode(message, VERSION)), VERSION));
                     return message.getClass();
                 });
-    }
-
-    @Test
-    void directPutsAndMarksNeedVersion5() {
-        Bytes key = Bytes.utf8("k");
-        CacheRequest.Put put = new CacheRequest.Put(key, key, 1, 0, Durability.BACKED_UP, Optional.empty());
-        for (CacheRequest request :
-                List.of(new CacheRequest.DirectPut(put, true), new CacheRequest.GetOrMark(key, key, 0))) {
-            byte[] bytes = wire.encode(new LoanMessage.Ask(1, request, 1, 1, false), ClientVersion.V5);
-            assertThrows(MalformedMessageException.class, () -> wire.decode(ByteBuffer.wrap(bytes), ClientVersion.V4));
-        }
-    }
-
-    @Test
-    void anOldClientGetsTheMessagesOfCriticalFindingsOnly() throws Exception {
-        Message status = ClientSamples.ofMember().stream()
-                .filter(ClientMessage.Status.class::isInstance)
-                .findFirst()
-                .orElseThrow();
-        Message old = wire.decode(ByteBuffer.wrap(wire.encode(status, ClientVersion.V1)), ClientVersion.V1);
-        assertEquals(
-                List.of(FindingCode.STORE_UNAVAILABLE.finding("away")), ((ClientMessage.Status) old).storeFindings());
     }
 
     @Test

@@ -266,7 +266,7 @@ class ClusterWireProperties {
 
     private static byte[] encode(ClusterMessage message) {
         WireWriter out = new WireWriter();
-        ClusterWire.write(out, message, MessageWire.VERSIONS.max());
+        ClusterWire.write(out, message);
         return out.toByteArray();
     }
 
@@ -285,7 +285,7 @@ class ClusterWireProperties {
 
     private static ClusterMessage decodeMessage(byte[] bytes) throws MalformedMessageException {
         WireReader in = new WireReader(Bytes.wrap(bytes));
-        ClusterMessage message = ClusterWire.read(in.u8(), in, MessageWire.VERSIONS.max());
+        ClusterMessage message = ClusterWire.read(in.u8(), in);
         in.end();
         return message;
     }

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.sinkron.common.ClientVersion;
 import io.sinkron.spi.MalformedMessageException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -37,7 +36,7 @@ class MultiplexerTest {
     private record UnderWay(long dueNanos, Frame frame) {}
 
     private final class End implements Multiplexer.Frames {
-        final Multiplexer streams = new Multiplexer(ClientVersion.V2, MAX_BYTES);
+        final Multiplexer streams = new Multiplexer(MAX_BYTES);
         final ArrayDeque<UnderWay> sent = new ArrayDeque<>();
         final List<ByteBuffer> arrived = new ArrayList<>();
         long freeNanos;
@@ -200,7 +199,5 @@ class MultiplexerTest {
         }
         end.piece((byte) 1, ByteBuffer.wrap(LONG));
         assertThrows(MalformedMessageException.class, () -> end.piece((byte) 1, ByteBuffer.allocate(1)));
-        Multiplexer old = new Multiplexer(ClientVersion.V1, MAX_BYTES);
-        assertThrows(MalformedMessageException.class, () -> old.piece((byte) 1, ByteBuffer.allocate(1)));
     }
 }

@@ -47,13 +47,13 @@ import net.jqwik.api.constraints.Size;
 class RaftWireProperties {
     private static byte[] encode(Message message) {
         WireWriter out = new WireWriter();
-        RaftWire.write(out, message, MessageWire.VERSIONS.max());
+        RaftWire.write(out, message);
         return out.toByteArray();
     }
 
     private static Message decode(byte[] bytes) throws MalformedMessageException {
         WireReader in = new WireReader(Bytes.wrap(bytes));
-        Message message = RaftWire.read(in.u8(), in, MessageWire.VERSIONS.max());
+        Message message = RaftWire.read(in.u8(), in);
         in.end();
         return message;
     }

@@ -122,8 +122,8 @@ public sealed interface CacheMessage extends Message {
      * Tells a listener that a key was written.
      *
      * @param generation the receiver's announcement that the sender knew while it owned the line
-     * @param sequence counts the sender's notifications to the receiver; 0 below feature level 4
-     * @param evicted whether the change is an eviction; false below feature level 4
+     * @param sequence counts the sender's notifications to the receiver
+     * @param evicted whether the change is an eviction
      */
     record Changed(
             long epoch, Bytes key, long version, ChangeKind kind, long generation, long sequence, boolean evicted)
@@ -140,7 +140,7 @@ public sealed interface CacheMessage extends Message {
     }
 
     /**
-     * Answers an {@link Interest}: see {@link ChangeGaps}. From feature level 4 on.
+     * Answers an {@link Interest}: see {@link ChangeGaps}.
      *
      * @param generation the receiver's newest announcement that the sender knows
      * @param sequence that of the sender's last {@link Changed} to the receiver
@@ -154,7 +154,7 @@ public sealed interface CacheMessage extends Message {
     }
 
     /**
-     * Prepares a step of eviction: see {@link MemoryTrimmer}. From feature level 3 on.
+     * Prepares a step of eviction: see {@link MemoryTrimmer}.
      *
      * @param version asks the member to write only higher versions, and to save its values up to this one; 0 for none
      * @param candidates the keys that are about to be evicted; at most {@link #MAX_CANDIDATES}

@@ -9,7 +9,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Detects that the cache listeners on this node have missed changes, from feature level 4 on. A listening node
+ * Detects that the cache listeners on this node have missed changes. A listening node
  * repeatedly <em>announces</em> its listeners to all members ({@link CacheMessage.Interest}). Each member is a
  * <em>writer</em> that notifies the node of the changes that it makes. A change can be missed in two ways:
  *

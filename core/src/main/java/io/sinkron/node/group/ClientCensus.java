@@ -14,8 +14,7 @@ import org.jspecify.annotations.NullMarked;
 /**
  * Tracks how many clients each member serves, for status displays only. A member sends its count to the others when the
  * count changes, and repeats it periodically while it is above zero. A count that isn't repeated expires. A cluster
- * without clients therefore sends nothing, so a member of feature level 1, which supports no clients, never gets a
- * message that it can't decode. Uses no threads, clocks or I/O.
+ * without clients therefore sends nothing. Uses no threads, clocks or I/O.
  */
 @NullMarked
 public final class ClientCensus {

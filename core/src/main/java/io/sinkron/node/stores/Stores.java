@@ -178,8 +178,7 @@ public final class Stores {
                             ? new StoreRequest.Memory(
                                     of.operations(),
                                     clock.estimate(now),
-                                    !state().view().isActive(),
-                                    state().level())
+                                    !state().view().isActive())
                             : request,
                     asker);
         } else {

@@ -107,7 +107,7 @@ final class TakeoverWatch {
             untold = FindingCode.CACHE_LOST_WRITES.finding(cause + ", so recent cache writes and removals may be lost; "
                     + (views.outdatedBelow() > 0
                             ? "the loaded values of named caches were discarded, except with keepLoaded"
-                            : "loaded values may be outdated too, because the feature level is below 7"));
+                            : "loaded values may be outdated too, because they were stored by a release before 0.9.0"));
         }
         boolean isMember = views.active().has(self, incarnation);
         if (untold != null && isMember) {

@@ -55,7 +55,6 @@ public final class JobRules {
     private static Optional<Instant> membersTime(NodeStatus status, long ownMillis) {
         List<Member> members = status.view().members();
         if (members.stream().anyMatch(member -> member.clockGapMillis().isEmpty())) {
-            // A leader of release 0.2.0 doesn't report the other members' clocks, so the median can't be computed.
             return Optional.empty();
         }
         return members.stream()

@@ -165,8 +165,8 @@ public final class Turn {
     }
 
     /**
-     * Returns a waiter's longest turn, as encoded in its owner name. Returns {@link Long#MAX_VALUE} for a consumer of
-     * release 0.3.0, which doesn't encode the length, so that no turn is ended early while that consumer waits.
+     * Returns a waiter's longest turn, as encoded in its owner name. Returns {@link Long#MAX_VALUE} for any other
+     * name, so that no turn is ended early while that owner waits.
      */
     private static long longestMillis(Waiter waiter) {
         Matcher name = OWNER.matcher(waiter.owner().name());

@@ -43,7 +43,7 @@ class AuditorTest {
         ManualCluster bench = new ManualCluster(3);
         bench.own(2, "x");
         bench.get(3);
-        bench.settle();
+        bench.settleAndStore();
         return bench;
     }
 

@@ -92,7 +92,9 @@ class ChangesProperties {
                 way.addAll(writer.context.outbox.drain());
             }
             if (way.size() > 10_000 || key >= keys) {
-                listener.changes.received(writer.id, (Changed) ((CacheEffect.Send) way.remove()).message());
+                if (((CacheEffect.Send) way.remove()).message() instanceof Changed changed) {
+                    listener.changes.received(writer.id, changed);
+                }
                 for (CacheEffect effect : listener.context.outbox.drain()) {
                     if (effect instanceof CacheEffect.Changed change) {
                         told += change.version() == value.version() ? 1 : 0;
@@ -163,6 +165,8 @@ class ChangesProperties {
             Node to = nodes.get(letter.to());
             if (letter.message() instanceof Interest interest) {
                 to.changes.announced(letter.from(), interest);
+            } else if (letter.message() instanceof CacheMessage.ChangesSent answer) {
+                to.changes.confirmed(letter.from(), answer);
             } else {
                 to.changes.received(letter.from(), (Changed) letter.message());
             }

@@ -199,8 +199,9 @@ class ChangesTest {
         assertEquals(List.of(), kinds(3));
         bench.timeOut();
         bench.settle();
-        put(2, "b");
-        assertEquals(List.of(ChangeKind.UPDATED), kinds(3));
+        assertEquals(List.of(CacheEffect.Changed.DROPPED), versions(3), "the write meanwhile is reported as missed");
+        long second = put(2, "b");
+        assertEquals(List.of(CacheEffect.Changed.DROPPED, second), versions(3));
     }
 
     @Test

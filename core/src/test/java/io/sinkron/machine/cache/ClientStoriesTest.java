@@ -17,7 +17,6 @@ import io.sinkron.Refusal;
 import io.sinkron.cache.PartitionPolicy;
 import io.sinkron.cache.ReadMode;
 import io.sinkron.common.CacheKeys;
-import io.sinkron.common.ClientVersion;
 import io.sinkron.machine.cache.CacheAnswer.Updated;
 import io.sinkron.machine.cache.CacheRequest.Get;
 import io.sinkron.machine.cache.CacheRequest.Guarded;
@@ -69,30 +68,6 @@ class ClientStoriesTest {
         all.paused.remove(client);
         all.failOver(client);
         all.pass(1_500);
-    }
-
-    @Test
-    void aClientOfAnEarlierReleaseGetsValuesWithoutTheirLoadTimes() {
-        all.first.clientVersion = ClientVersion.V2;
-        Party.Client old = all.client();
-        Bytes entry = CacheKeys.named("c", 1, Replica.KEY);
-        Bytes timed = Bytes.wrap(new byte[] {CacheKeys.LOADED | LoadTimes.FLAG, 'v', 0, 0, 0, 0, 0, 0, 0, 7});
-        Bytes plain = Bytes.wrap(new byte[] {CacheKeys.LOADED, 'v'});
-        for (Bytes key : List.of(entry, Replica.KEY)) {
-            all.call(all.second, new Put(key, timed, CacheRequest.ANY_VERSION, 0, WRITE_THROUGH, Optional.empty()));
-            Bytes expected = key.equals(entry) ? plain : timed;
-            assertEquals(expected, ((CacheAnswer.Value) all.call(old, new CacheRequest.Get(key))).value());
-            assertEquals(expected, old.lines().get(key).visible.value());
-            Update look = new Update(
-                    key,
-                    (present, millis) ->
-                            present.orElseThrow().value().equals(expected) ? new Change.Keep() : new Change.Remove(),
-                    100,
-                    WRITE_THROUGH,
-                    Optional.empty());
-            assertEquals(Optional.of(expected), ((Updated) all.call(old, look)).value());
-            assertEquals(timed, ((CacheAnswer.Value) all.call(all.first, new CacheRequest.Get(key))).value());
-        }
     }
 
     private long generation() {

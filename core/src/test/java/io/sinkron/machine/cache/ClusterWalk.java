@@ -8,7 +8,6 @@ import io.sinkron.cache.Durability;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.View;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cache.CacheRequest.CacheRegion;
 import io.sinkron.machine.cache.Line.ControllerState;
 import io.sinkron.spi.MemoryOp;
@@ -64,7 +63,6 @@ final class ClusterWalk {
     /** Whether clients make no more requests and no more faults happen. */
     boolean isQuiet;
 
-    private final int level;
     private final boolean isMemoryExternal;
 
     private record Call(Box box, CacheRequest request, long began, long seenBefore, long deadline) {
@@ -93,7 +91,6 @@ final class ClusterWalk {
             incarnation++;
             lines = new LineTable(options);
             node = new CacheNode(options, id, incarnation, lines, random);
-            node.applied(level, 0);
             node.memoryIsExternal(isMemoryExternal);
             told = history.size();
             tickAt = Long.MAX_VALUE;
@@ -114,7 +111,6 @@ final class ClusterWalk {
 
     ClusterWalk(long seed, int nodes, int keyCount, CacheOptions options) {
         this.options = options;
-        level = seed % 4 == 3 ? FeatureLevel.V1 : FeatureLevel.V2;
         isMemoryExternal = seed % 3 == 0;
         random = new Random(seed);
         for (int i = 1; i <= nodes; i++) {

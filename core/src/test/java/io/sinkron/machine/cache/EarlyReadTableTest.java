@@ -119,8 +119,7 @@ class EarlyReadTableTest {
     @Test
     void anEarlyReadThatAnswersAfterTheGrantIsIgnored() {
         from(READER, new BusRd(1, Replica.KEY, 5));
-        assertEquals(
-                "PutIfNewer, Grant", from(OTHER, new SnoopResponse(1, Replica.KEY, 1, true, Optional.of(DIRTY), true)));
+        assertEquals("Grant", from(OTHER, new SnoopResponse(1, Replica.KEY, 1, true, Optional.of(DIRTY), true)));
         assertEquals("", happen("value is read"));
     }
 

@@ -309,7 +309,7 @@ class FailuresTest {
         long read = bench.get(3);
         bench.isMemoryThere = false;
         bench.deliver(BusRd.class, 1);
-        bench.settle();
+        bench.settleAndStore();
         ManualCluster.Asked store = bench.asked.remove(0);
         bench.turn(store.from(), new Replica.Failed(store.operation().operation()));
         assertEquals("dirty", bench.text(read), "a backup has the value, so the reader needn't wait for main memory");

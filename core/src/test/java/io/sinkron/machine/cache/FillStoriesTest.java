@@ -107,7 +107,7 @@ class FillStoriesTest {
         bench.deliver(request);
         bench.settle();
         long read = bench.get(3);
-        bench.settle();
+        bench.settleAndStore();
         assertEquals("mine", bench.text(read), "its write came second");
         assertEquals(S, bench.state(2));
     }

@@ -11,7 +11,6 @@ import io.sinkron.machine.cache.CacheMessage.WriteBack;
 import io.sinkron.machine.cache.Line.ControllerState;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,11 +20,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class GatheredStoresTest {
     private final ManualCluster cluster = new ManualCluster(3);
     private final List<CacheMessage> sent = new ArrayList<>();
-
-    @BeforeEach
-    void raiseLevel() {
-        cluster.replicas.forEach(Replica::raiseLevel);
-    }
 
     /** Delivers all messages, and returns the number of message delays until the call has ended. */
     private int delaysOf(long call) {
@@ -112,7 +106,6 @@ class GatheredStoresTest {
     void anEvictionOrAFlushAtTheWriterEndsTheWait() {
         for (Replica.Event event : List.of(new Replica.Evicted(), new Replica.Flushing(99))) {
             ManualCluster nodes = new ManualCluster(3);
-            nodes.replicas.forEach(Replica::raiseLevel);
             nodes.own(2, "a");
             nodes.get(3);
             nodes.settle();
@@ -163,14 +156,5 @@ class GatheredStoresTest {
         cluster.turn(cluster.n(3), new Replica.Flushing(99));
         cluster.settle();
         assertEquals(2, cluster.memory.snapshot().entries().size());
-    }
-
-    @Test
-    void atFeatureLevelOneNothingGathers() {
-        ManualCluster old = new ManualCluster(3);
-        old.own(2, "a");
-        old.get(3);
-        old.settle();
-        assertEquals("a", old.stored());
     }
 }

@@ -122,10 +122,10 @@ class HomeTableTest {
         read(SECOND, 5);
         Grant grant = new Grant(1, Replica.KEY, 5, 1, Permission.SHARED, Optional.of(DIRTY), false);
         assertEquals(
-                List.of(store(1), send(SECOND, grant)),
+                List.of(send(SECOND, grant)),
                 from(THIRD, new SnoopResponse(1, Replica.KEY, 1, true, Optional.of(DIRTY), true)));
         from(SECOND, new GrantAck(1, Replica.KEY, 1, true));
-        assertEquals(List.of(), from(SECOND, new BusRdX(1, Replica.KEY, 6)), "a writer waits for main memory");
+        assertEquals(List.of(store(1)), from(SECOND, new BusRdX(1, Replica.KEY, 6)), "a writer waits for main memory");
         assertEquals(
                 List.of(send(THIRD, new WriteBackAck(1, Replica.KEY, 9)), send(THIRD, snoop(2, true))),
                 home.take(new Replica.Answered(1, new MemoryAnswer.Stored(9))));
@@ -135,7 +135,7 @@ class HomeTableTest {
     void aNodeIsGrantedALineOnceInATransaction() {
         read(SECOND, 5);
         from(THIRD, new SnoopResponse(1, Replica.KEY, 1, true, Optional.of(DIRTY), true));
-        assertEquals(List.of(), read(SECOND, 6), "an acknowledgement would not say which grant it ends");
+        assertEquals(List.of(store(1)), read(SECOND, 6), "an acknowledgement would not say which grant it ends");
     }
 
     @Test

@@ -11,14 +11,8 @@ import java.util.List;
 
 /** The invariants of every reachable state of a {@link World}. */
 final class Invariants {
-    private static final List<Integer> FAULTS = List.of(
-            World.DROPS,
-            World.CRASHES,
-            World.LEASE_LOSSES,
-            World.NAPS,
-            World.FAILURES,
-            World.CANCELS,
-            World.AT_LEVEL_ONE);
+    private static final List<Integer> FAULTS =
+            List.of(World.DROPS, World.CRASHES, World.LEASE_LOSSES, World.NAPS, World.FAILURES, World.CANCELS);
 
     private final World world;
     /** The line looked at. */
@@ -82,7 +76,7 @@ final class Invariants {
 
     /**
      * W2: if a home gathers a value and nothing is in transit, no call is open. Faults and cancellations make calls wait for timers in any
-     * case, and a writer that hasn't seen the new feature level yet doesn't ask the home to hurry.
+     * case.
      */
     private void noCallWaitsForAGatheredValue(int[] state) {
         boolean isFaulty = state[World.VIEW] > 0 || FAULTS.stream().anyMatch(world.setup.budgets()::containsKey);

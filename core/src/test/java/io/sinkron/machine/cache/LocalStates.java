@@ -18,7 +18,6 @@ final class LocalStates {
     private final Event first;
     private final Setup setup;
     private final Symmetry symmetry;
-    private final boolean isAtLevelOne;
     private final List<int[]> forms = new ArrayList<>();
     private final Map<Integer, Integer> numbers = new HashMap<>();
     private final List<Integer> parents = new ArrayList<>();
@@ -32,8 +31,7 @@ final class LocalStates {
     record Step(int next, List<CacheEffect> effects) {}
 
     /** The states of this node from the one after its first event on, which has the number 0. */
-    LocalStates(NodeId id, Event first, Setup setup, Symmetry symmetry, boolean isAtLevelOne) {
-        this.isAtLevelOne = isAtLevelOne;
+    LocalStates(NodeId id, Event first, Setup setup, Symmetry symmetry) {
         this.id = id;
         this.first = first;
         this.setup = setup;
@@ -87,9 +85,6 @@ final class LocalStates {
         }
         Replica replica = new Replica(id, setup.lines() == 1 ? 4 : 1, setup.filter(), setup.bug());
         replica.holdClock();
-        if (!isAtLevelOne) {
-            replica.raiseLevel();
-        }
         if (setup.budgets().containsKey(World.EARLY_READS)) {
             replica.useExternalMemory();
         }

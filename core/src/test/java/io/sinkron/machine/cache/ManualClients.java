@@ -65,7 +65,7 @@ final class ManualClients {
     private void connect(Party client, Party.Member member) {
         present.put(client, links.size());
         links.add(new Link(client, member));
-        take(client, new Party.Connect(member.clientVersion));
+        take(client, new Party.Connect());
     }
 
     /** Breaks a client's connection, unnoticed by its member, and connects it to the second member. */

@@ -195,6 +195,14 @@ final class ManualCluster {
         }
     }
 
+    /** As {@link #settle}, and lets the home store the values that it has gathered. */
+    void settleAndStore() {
+        settle();
+        n(1).now += GatheredStores.GATHER_NANOS;
+        turn(n(1), new Replica.HoldEnded());
+        settle();
+    }
+
     /** As {@link #settle}, but in reverse order. */
     void settleBackwards() {
         while (!way.isEmpty()) {

@@ -55,7 +55,7 @@ class RacesTest {
         long write = bench.put(3, "new");
         bench.deliver(BusRdX.class, 1);
         bench.deliver(BusRd.class, 1);
-        bench.settle();
+        bench.settleAndStore();
         assertTrue(bench.isWritten(write));
         assertEquals("new", bench.text(read));
         assertEquals(S, bench.state(2));

@@ -5,7 +5,6 @@ import io.sinkron.NodeId;
 import io.sinkron.cache.PartitionPolicy;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.View;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cache.CacheEffect.Complete;
 import io.sinkron.machine.cache.CacheEffect.Installed;
 import io.sinkron.machine.cache.CacheEffect.Memory;
@@ -28,7 +27,7 @@ import java.util.TreeSet;
 
 /**
  * One real {@link CacheNode} with its line table, for searches and scenarios: the test gives events and takes effects.
- * Only {@link Timeout} advances its time.
+ * Only {@link Timeout} advances its time. It counts as a busy member, which makes no {@link EarlySaves}.
  */
 final class Replica {
     static final Bytes KEY = Bytes.utf8("k");
@@ -49,7 +48,6 @@ final class Replica {
     private final PlantedBug bug;
     private final CacheOptions options;
     private long incarnation;
-    private int level = FeatureLevel.V1;
     private boolean isClockHeld;
     private boolean isElapsed;
     private boolean isMemoryExternal;
@@ -72,8 +70,9 @@ final class Replica {
         lines = new LineTable(options);
         node = new CacheNode(options, id, incarnation, lines, () -> 0L);
         bug.filter(options.maxFilterEntries()).ifPresent(other -> StateEncoder.poke(home(), "filter", other));
+        Object earlySaves = StateEncoder.peek(StateEncoder.peek(node, "controller"), "earlySaves");
+        StateEncoder.poke(earlySaves, "replacements", (long) EarlySaves.MAX_PER_PERIOD);
         lines.leaseUntil(FAR);
-        node.applied(level, 0);
         node.memoryIsExternal(isMemoryExternal);
         node.lease(true, now);
         if (isElapsed) {
@@ -262,12 +261,6 @@ final class Replica {
     List<CacheEffect> take(Event event) {
         event.on(this);
         return node.effects();
-    }
-
-    /** Raises the feature level from 1 to 2, also for later starts. Versions still count from the epoch. */
-    void raiseLevel() {
-        level = FeatureLevel.V2;
-        node.applied(level, 0);
     }
 
     /** Makes main memory an external store, also for later starts. */

@@ -189,10 +189,6 @@ record Setup(
                 newBug);
     }
 
-    boolean isAtLevelOne(int node) {
-        return (budgets.getOrDefault(World.AT_LEVEL_ONE, 0) >> node & 1) != 0;
-    }
-
     boolean isClient(int node) {
         return (clients >> node & 1) != 0;
     }

@@ -16,7 +16,6 @@ import io.sinkron.Bytes;
 import io.sinkron.Refusal;
 import io.sinkron.cache.Durability;
 import io.sinkron.common.CacheKeys;
-import io.sinkron.common.ClientVersion;
 import io.sinkron.machine.cache.CacheAnswer.Updated;
 import io.sinkron.machine.cache.CacheAnswer.Updated.Effect;
 import io.sinkron.machine.cache.CacheAnswer.VersionMismatch;
@@ -158,18 +157,6 @@ class SharedWritesTest {
         assertEquals(
                 5, answers.stream().map(SharedWritesTest::version).distinct().count());
         assertEquals(Bytes.utf8("3"), value());
-    }
-
-    @Test
-    void anOldMemberGetsEachDirectPutAsAnOrdinaryOne() {
-        all.first.clientVersion = ClientVersion.V4;
-        Party.Client other = all.client();
-
-        List<Answer> answers =
-                finish(Stream.generate(() -> all.begin(other, RECORD)).limit(3).toList());
-
-        assertEquals(
-                3, answers.stream().map(SharedWritesTest::version).distinct().count());
     }
 
     @ParameterizedTest

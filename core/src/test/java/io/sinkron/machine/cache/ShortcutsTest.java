@@ -9,10 +9,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.sinkron.Bytes;
 import io.sinkron.cache.LineState;
-import io.sinkron.common.ClientVersion;
 import io.sinkron.machine.cache.CacheAnswer.Written;
 import io.sinkron.machine.cache.CacheRequest.DirectPut;
-import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -97,27 +95,6 @@ class ShortcutsTest {
         all.call(client, new DirectPut(Party.put(SEVEN, ANY_VERSION, BACKED_UP), false));
 
         assertEquals(SEVEN, read(all.second));
-    }
-
-    @Test
-    void anOldMemberGetsOrdinaryRequestsAfterAFailover() {
-        all.second.clientVersion = ClientVersion.V4;
-        all.paused.add(all.first);
-        all.paused.add(all.second);
-        all.begin(client, Party.GET_OR_MARK);
-        long put = all.begin(client, new DirectPut(Party.put(SEVEN, ANY_VERSION, BACKED_UP), false));
-
-        all.failOver(client);
-
-        assertEquals(
-                List.of("GetOrMark", "DirectPut", "Get", "Update"),
-                all.onConnections().stream()
-                        .filter(LoanMessage.Ask.class::isInstance)
-                        .map(ask -> ((LoanMessage.Ask) ask).request().getClass().getSimpleName())
-                        .toList());
-        all.paused.clear();
-        all.pass(1_500);
-        assertInstanceOf(Written.class, all.answers.get(put));
     }
 
     @Test

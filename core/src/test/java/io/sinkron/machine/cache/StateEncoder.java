@@ -117,6 +117,8 @@ final class StateEncoder {
             "DirtyLines.calls",
             "DirtyLines.changes",
             "Changes.context",
+            "Changes.hasWritten",
+            "Changes.writtenNanos",
             "LineRequests.calls",
             "Capacity.lines",
             "LineRequests.dirty",

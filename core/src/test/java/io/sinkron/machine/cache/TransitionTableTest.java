@@ -135,7 +135,6 @@ class TransitionTableTest {
     /** A cache that has come into a state by events. */
     private static Replica in(ControllerState state) {
         Replica cache = new Replica(NodeId.of("n2"));
-        cache.raiseLevel();
         cache.take(new Replica.Active(VIEW, Replica.FixedPlacement.of(VIEW, HOME)));
         switch (state) {
             case I -> {}

@@ -65,9 +65,6 @@ final class World {
     /** 1 if main memory hears which view is active, as the replicated one does; else only reads raise its fence. */
     static final int VIEW_FENCES = 32;
 
-    /** A bit for each node that stays at feature level 1. */
-    static final int AT_LEVEL_ONE = 33;
-
     /** How often a horizon may be proposed. */
     static final int HORIZONS = 34;
     /** The proposed horizon's place in the versions of the first view; 0 for none. */
@@ -153,7 +150,7 @@ final class World {
         }
         symmetry = new Symmetry(setup, ids);
         for (int i = 0; i < size; i++) {
-            locals[i] = new LocalStates(ids.get(i), active(0), setup, symmetry, setup.isAtLevelOne(i));
+            locals[i] = new LocalStates(ids.get(i), active(0), setup, symmetry);
         }
     }
 

@@ -46,7 +46,7 @@ class WriteRulesTest {
     }
 
     private Answer perform(CacheRequest request) {
-        WriteRules.Outcome outcome = WriteRules.perform(request, value, next(EPOCH), now, REMEMBER_MILLIS, 0);
+        WriteRules.Outcome outcome = WriteRules.perform(request, value, next(EPOCH), now, REMEMBER_MILLIS, 1);
         value = outcome.written() == null ? value : outcome.written();
         return outcome.answer();
     }
@@ -131,16 +131,16 @@ class WriteRulesTest {
     }
 
     @Test
-    void aWriteIsForgottenAfterFiveMinutesOrSixteenOthers() {
+    void aWriteIsForgottenAfterFiveMinutesButNotAfterSixteenOthers() {
         put("a", -1, 0, "id1");
         now += REMEMBER_MILLIS;
         assertEquals(new CacheAnswer.Written(KEY, FIRST + 1), put("a", -1, 0, "id1"));
         for (int i = 0; i < MemoryValue.MAX_RECENT; i++) {
             put("x", -1, 0, "other" + i);
         }
-        assertEquals(MemoryValue.MAX_RECENT, value.recent().size());
-        assertEquals("other0", value.recent().get(0).key());
-        assertEquals(new CacheAnswer.Written(KEY, FIRST + 2 + MemoryValue.MAX_RECENT), put("a", -1, 0, "id1"));
+        long version = value.version();
+        put("a", -1, 0, "id1");
+        assertEquals(version, value.version());
     }
 
     @Test

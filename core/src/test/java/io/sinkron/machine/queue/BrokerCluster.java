@@ -5,7 +5,6 @@ import io.sinkron.NodeId;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.View;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.QueueAnswer;
@@ -57,7 +56,6 @@ final class BrokerCluster {
         void start() {
             broker = new QueueBroker(
                     options, id, incarnation, new SplittableRandom(random.nextLong()), QueueTables::new);
-            broker.level(FeatureLevel.HIGHEST);
         }
 
         long call(String queue, QueueRequest request, long timeoutMillis) {

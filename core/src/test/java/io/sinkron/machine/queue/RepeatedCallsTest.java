@@ -1,7 +1,6 @@
 package io.sinkron.machine.queue;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,7 +8,6 @@ import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.Ring;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.queue.BrokerCluster.Host;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
@@ -80,17 +78,6 @@ class RepeatedCallsTest extends BrokerScenario {
         cluster.await(other, "q", nack(first));
         cluster.await(other, "q", ack(receiveOne()));
         assertInstanceOf(Refusal.OutcomeUnknown.class, doneByAnOwnerThatCrashes(ack(first)));
-    }
-
-    @Test
-    void aRepeatedAckIsIndeterminateAtFeatureLevelOne() {
-        cluster.hosts.values().forEach(host -> host.broker.level(FeatureLevel.V1));
-        cluster.witnesses.add((queue, op, answer) -> assertFalse(
-                op instanceof QueueOp.Ack ack && ack.isRepeated()
-                        || op instanceof QueueOp.Receive receive && receive.kind() != QueueOp.Receive.Kind.PLAIN,
-                op + " needs level 2"));
-        cluster.await(other, "q", once("a"));
-        assertInstanceOf(Refusal.OutcomeUnknown.class, doneByAnOwnerThatCrashes(ack(receiveOne())));
     }
 
     @Test

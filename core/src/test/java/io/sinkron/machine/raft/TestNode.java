@@ -313,6 +313,11 @@ final class TestNode {
 
         @Override
         public void close() {}
+
+        @Override
+        public long outnumber(long latest) {
+            return latest + 1;
+        }
     }
 
     private Bytes read(SnapshotPiece piece) {

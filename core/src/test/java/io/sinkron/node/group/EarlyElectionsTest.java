@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.Setting;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cluster.LeaseHolder;
 import io.sinkron.machine.raft.Raft;
 import io.sinkron.machine.raft.RaftMessage;
@@ -39,7 +38,6 @@ class EarlyElectionsTest {
 
     @BeforeEach
     void follow() {
-        state.raiseLevel(FeatureLevel.V2);
         raft.receive(LEADER, new RaftMessage.AppendEntries(1, 1, 0, 0, 0, List.of()), NOW);
         early.allowedBy(LEADER, 7);
     }
@@ -54,8 +52,6 @@ class EarlyElectionsTest {
         early.closed(OTHER, 7, state, NOW);
         early.closed(LEADER, 8, state, NOW);
         assertFalse(suspects());
-        early.closed(LEADER, 7, new ReplicatedState(), NOW);
-        assertFalse(suspects(), "at feature level 1");
         early.closed(LEADER, 7, state, NOW);
         assertTrue(suspects());
     }

@@ -39,15 +39,21 @@ class LeaderDutiesTest {
             new FeatureLevelKeeper(1, 1),
             1 << 20);
 
+    private final ReplicatedState state = new ReplicatedState();
+
+    LeaderDutiesTest() {
+        state.raiseLevel(FeatureLevel.HIGHEST);
+    }
+
     private void begin() {
-        duties.observe(true, TERM, START, new ReplicatedState(), START);
+        duties.observe(true, TERM, START, state, START);
         duties.sessionOpened("s", TTL_MILLIS, START);
     }
 
     @Test
     void aNodeIsOnDutyOnlyWhileItIsAReadyLeader() {
         for (boolean isReadyLeader : List.of(false, true, false)) {
-            duties.observe(isReadyLeader, TERM, START, new ReplicatedState(), START);
+            duties.observe(isReadyLeader, TERM, START, state, START);
             assertEquals(isReadyLeader, duties.isOnDuty());
         }
     }
@@ -55,18 +61,16 @@ class LeaderDutiesTest {
     @Test
     void aLeaderWithoutAQuorumDoesNotSpinOnAnExpiredSession() {
         begin();
-        assertEquals(List.of(), duties.due(TERM, new ReplicatedState(), false, 0, OVER));
-        assertTrue(
-                duties.deadline(new ReplicatedState(), false, 0, OVER, FAR) - OVER > 0,
-                "no task may be due at once again");
+        assertEquals(List.of(), duties.due(TERM, state, false, 0, OVER));
+        assertTrue(duties.deadline(state, false, 0, OVER, FAR) - OVER > 0, "no task may be due at once again");
     }
 
     @Test
     void anExpiredSessionEndsOnceTheLeaderHasAQuorum() {
         begin();
-        duties.due(TERM, new ReplicatedState(), false, 0, OVER);
-        assertTrue(duties.deadline(new ReplicatedState(), true, 0, OVER, FAR) - OVER <= 0);
-        List<CommandBody> due = duties.due(TERM, new ReplicatedState(), true, 0, OVER);
+        duties.due(TERM, state, false, 0, OVER);
+        assertTrue(duties.deadline(state, true, 0, OVER, FAR) - OVER <= 0);
+        List<CommandBody> due = duties.due(TERM, state, true, 0, OVER);
         assertEquals(List.of(new LockCommand.ExpireSession("s", TERM)), due);
     }
 
@@ -76,12 +80,12 @@ class LeaderDutiesTest {
         begin();
         duties.viewChanged(both, true, START);
         long silent = START + 10_000_000_000L;
-        assertEquals(List.of(), duties.due(TERM, new ReplicatedState(), false, 0, silent));
-        assertEquals(FAR, duties.deadline(new ReplicatedState(), false, 0, OVER, FAR));
+        assertEquals(List.of(), duties.due(TERM, state, false, 0, silent));
+        assertEquals(FAR, duties.deadline(state, false, 0, OVER, FAR));
         duties.leaseRequested(NodeId.of("a"), new LeaseRequest(1, member("a"), 1), true, 0, silent);
         assertInstanceOf(
                 ClusterCommand.PrepareView.class,
-                duties.due(TERM, new ReplicatedState(), true, 0, silent).get(0));
+                duties.due(TERM, state, true, 0, silent).get(0));
     }
 
     private static Member member(String id) {
@@ -91,8 +95,6 @@ class LeaderDutiesTest {
     @Test
     void onlyTheKeepaliveOfAMarkedSessionWaitsForTheLog() {
         NodeId a = NodeId.of("a");
-        ReplicatedState state = new ReplicatedState();
-        state.raiseLevel(FeatureLevel.HIGHEST);
         for (CommandBody body : List.of(
                 new LockCommand.OpenSession("marked", TTL_MILLIS, "", a),
                 new ClusterCommand.AgeSessions(1, 0, 300),
@@ -109,6 +111,6 @@ class LeaderDutiesTest {
 
     @Test
     void aFollowerHasNoDuties() {
-        assertEquals(FAR, duties.deadline(new ReplicatedState(), true, 0, OVER, FAR));
+        assertEquals(FAR, duties.deadline(state, true, 0, OVER, FAR));
     }
 }

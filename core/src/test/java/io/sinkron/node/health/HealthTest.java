@@ -8,7 +8,6 @@ import io.sinkron.Finding;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Member;
 import io.sinkron.common.Command;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cluster.ClusterCommand;
 import io.sinkron.machine.cluster.ClusterMessage.Pulse;
 import io.sinkron.machine.cluster.LeaseHolder;
@@ -217,13 +216,8 @@ class HealthTest {
     }
 
     @Test
-    void pulsesBeginAtLevelFourAndEndWithTheMembership() {
-        applier.state().raiseLevel(FeatureLevel.V3);
+    void pulsesEndWithTheMembership() {
         othersElectALeader();
-        run(1);
-        assertEquals(List.of(), pulsed());
-        assertEquals(Set.of(), health.silent(), "followers have no reason to talk to each other");
-        applier.state().raiseLevel(FeatureLevel.V4);
         run(1);
         assertEquals(List.of(N2, N3), pulsed());
         pulse(N2, 0);

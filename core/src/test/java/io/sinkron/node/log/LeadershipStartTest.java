@@ -10,6 +10,7 @@ import io.sinkron.cluster.MembershipChange;
 import io.sinkron.cluster.Role;
 import io.sinkron.common.Command;
 import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cluster.ClusterMessage.ChangeMembers;
 import io.sinkron.machine.cluster.ClusterMessage.Decision;
 import io.sinkron.machine.cluster.ClusterMessage.Verdict;
@@ -81,7 +82,9 @@ class LeadershipStartTest {
     }
 
     private static RaftRoute route(Raft raft, ClusterClock clock, NodeOptions options) {
-        LeanCommands lean = new LeanCommands(raft, new Applier(Optional.empty(), options));
+        Applier applier = new Applier(Optional.empty(), options);
+        applier.state().raiseLevel(FeatureLevel.HIGHEST);
+        LeanCommands lean = new LeanCommands(raft, applier);
         return new RaftRoute(N1, raft, lean, clock, new SnapshotTaker(0, options.limits(), options.raft()), options);
     }
 

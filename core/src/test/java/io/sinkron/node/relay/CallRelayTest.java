@@ -8,7 +8,6 @@ import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.MembershipChange;
-import io.sinkron.common.ClientVersion;
 import io.sinkron.machine.client.ClientLimits;
 import io.sinkron.machine.client.ClientMessage;
 import io.sinkron.machine.client.ClientMessage.Returned;
@@ -56,7 +55,7 @@ class CallRelayTest {
     private final ServedClient client = client();
 
     private ServedClient client() {
-        ServedClient served = new ServedClient(1, "address", ClientVersion.HIGHEST, outputs);
+        ServedClient served = new ServedClient(1, "address", outputs);
         served.stage = ServedClient.Stage.SERVED;
         return served;
     }
@@ -133,7 +132,7 @@ class CallRelayTest {
     @Test
     void aSendIsConfirmedWithItsAnswerAndNotIfItsClientGoes() {
         List.of(new LockAnswer.Done(), ENQUEUED, ENQUEUED).forEach(this::answer);
-        relay.confirmed(client, 2);
+        client.unconfirmed.keySet().stream().findFirst().ifPresent(id -> relay.forget(client, id, true));
         request(client, DESCRIBE, 1);
         relay.gone(client);
         relay.gone(client);

@@ -11,13 +11,13 @@ class ClientLoadTest {
 
     @Test
     void aClientAtItsLimitMayProposeAgainWhenACommandHasEnded() {
-        ServedClient client = new ServedClient(1, "here", 1, null);
+        ServedClient client = new ServedClient(1, "here", null);
         int half = Math.toIntExact(ClientLimits.OPEN_BYTES);
         load.proposed(client, half);
         for (int round = 0; round < 100; round++) {
             load.proposed(client, half);
             assertFalse(load.mayPropose(client));
-            assertTrue(load.mayPropose(new ServedClient(2, "there", 1, null)));
+            assertTrue(load.mayPropose(new ServedClient(2, "there", null)));
             load.proposalEnded(client, half);
             assertTrue(load.mayPropose(client));
         }

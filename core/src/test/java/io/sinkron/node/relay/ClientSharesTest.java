@@ -24,7 +24,7 @@ class ClientSharesTest {
 
     private final ClientLoad load = new ClientLoad();
     private final List<ServedClient> clients = IntStream.range(0, 4)
-            .mapToObj(i -> new ServedClient(i, "", 2, new Outputs(NodeId.of("n1"))))
+            .mapToObj(i -> new ServedClient(i, "", new Outputs(NodeId.of("n1"))))
             .toList();
     private final ServedClient first = clients.get(0);
 

@@ -10,7 +10,6 @@ import io.sinkron.Codec;
 import io.sinkron.CodecException;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.LineState;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cache.CacheAnswer.Value;
 import io.sinkron.machine.cache.CacheDescriptor;
 import java.time.Duration;
@@ -27,9 +26,7 @@ class EntryFormatProperties {
 
     private static EntryFormat<String, String> format(long idleMillis) {
         return new EntryFormat<>(
-                CacheConfig.builder("c").maxIdle(Duration.ofMillis(idleMillis)).build(),
-                MAX_VALUE_BYTES,
-                () -> FeatureLevel.HIGHEST);
+                CacheConfig.builder("c").maxIdle(Duration.ofMillis(idleMillis)).build(), MAX_VALUE_BYTES);
     }
 
     private static EntryFormat.Stored stored(
@@ -86,9 +83,7 @@ class EntryFormatProperties {
                 .build();
         long end = stored.lineMillis() == 0 ? 0 : NOW + stored.lineMillis();
         Value read = new Value(Bytes.utf8("k"), stored.bytes(), 1, LineState.S, true, end);
-        assertEquals(
-                NOW + 1_000,
-                new EntryFormat<>(reader, MAX_VALUE_BYTES, () -> FeatureLevel.HIGHEST).refreshMillis(read));
+        assertEquals(NOW + 1_000, new EntryFormat<>(reader, MAX_VALUE_BYTES).refreshMillis(read));
     }
 
     /** A refresh relies on this to tell a renewed value from a later write of an equal one. */

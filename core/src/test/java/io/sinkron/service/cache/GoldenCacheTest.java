@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Bytes;
 import io.sinkron.CodecException;
 import io.sinkron.cache.CacheConfig;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.formats.Golden;
 import io.sinkron.machine.cache.CacheDescriptor;
 import java.time.Duration;
@@ -18,12 +17,8 @@ class GoldenCacheTest {
     private static final CacheDescriptor DESCRIPTOR = new CacheDescriptor(3, "format");
 
     private static EntryFormat<String, String> format(long idleMillis) {
-        return format(idleMillis, FeatureLevel.V3);
-    }
-
-    private static EntryFormat<String, String> format(long idleMillis, int level) {
         return new EntryFormat<>(
-                CacheConfig.builder("c").maxIdle(Duration.ofMillis(idleMillis)).build(), 1_000, () -> level);
+                CacheConfig.builder("c").maxIdle(Duration.ofMillis(idleMillis)).build(), 1_000);
     }
 
     private static byte[] stored(EntryFormat<String, String> format, boolean isLoaded) {
@@ -39,10 +34,9 @@ class GoldenCacheTest {
         descriptors.check((name, bytes, level) -> assertEquals(DESCRIPTOR, CacheDescriptor.decode(Bytes.wrap(bytes))));
         Golden entries = new Golden("cache-entries");
         entries.add("written", stored(format(0), false));
-        entries.add("loaded", stored(format(0), true));
         entries.add("idle", stored(format(500), false));
-        entries.add("loaded-with-time", stored(format(0, FeatureLevel.V4), true));
-        entries.add("idle-with-time", stored(format(500, FeatureLevel.V4), true));
+        entries.add("loaded-with-time", stored(format(0), true));
+        entries.add("idle-with-time", stored(format(500), true));
         entries.check((name, bytes, level) -> assertEquals("value", format(0).valueOf("k", Bytes.wrap(bytes))));
     }
 

@@ -26,6 +26,11 @@ public final class TableQueueStore implements QueueStore {
     }
 
     @Override
+    public CompletionStage<Void> belongsTo(long clusterId) {
+        return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
     public int highestLevel() {
         return FeatureLevel.HIGHEST;
     }

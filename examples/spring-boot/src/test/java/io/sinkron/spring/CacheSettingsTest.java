@@ -59,11 +59,11 @@ class CacheSettingsTest {
                 "sinkron.cache-defaults.values=local",
                 "sinkron.caches.own.max-entries=5",
                 "sinkron.caches.own.max-stored-size=1MB");
-        CacheConfig<?, ?> other = settings.config("other", 3);
+        CacheConfig<?, ?> other = settings.config("other");
         assertEquals(
                 List.of(Duration.ofSeconds(90), Duration.ofHours(2), 50),
                 List.of(other.timeToLive(), other.maxIdle(), other.maxEntries()));
-        CacheConfig<?, ?> own = settings.config("own", 3);
+        CacheConfig<?, ?> own = settings.config("own");
         assertEquals(
                 List.of(Duration.ofSeconds(90), 5, 1L << 20),
                 List.of(own.timeToLive(), own.maxEntries(), own.maxStoredBytes().orElseThrow()));
@@ -76,7 +76,7 @@ class CacheSettingsTest {
         try (Logs logs = new Logs()) {
             CacheConfig<?, ?> config = settings(
                             "spring.cache.caffeine.spec=expireAfterWrite=365d,softValues,maximumSize=7")
-                    .config("any", 3);
+                    .config("any");
             assertEquals(List.of(Duration.ofDays(30), 7), List.of(config.timeToLive(), config.maxEntries()));
             assertEquals(1, logs.with("WARN", "softValues").size(), logs::toString);
             assertEquals(1, logs.with("WARN", "the nearest value").size(), logs::toString);
@@ -128,32 +128,32 @@ class CacheSettingsTest {
     }
 
     @Test
-    void aBoundThatTheClusterDoesNotKnowYetLeavesTheCacheWorking(@TempDir Path directory) throws Exception {
+    void aCacheKeepsItsOptionsOnDataOfALevelThatHadNone(@TempDir Path directory) throws Exception {
         Archives.unpack(Baselines.files(StoredEntries.ARCHIVE).get(0), directory);
-        try (Logs logs = new Logs();
-                var app = Apps.start(
-                        StoredEntries.Catalog.class,
-                        "sinkron.data-directory=" + directory,
-                        "sinkron.upgrade-delay=1h",
-                        "sinkron.caches.products.keep-loaded=true",
-                        "sinkron.caches.products.max-stored-size=1MB")) {
-            assertEquals(2, app.getBean(Sinkron.class).cluster().status().level());
+        try (var app = Apps.start(
+                StoredEntries.Catalog.class,
+                "sinkron.data-directory=" + directory,
+                "sinkron.caches.products.keep-loaded=true",
+                "sinkron.caches.products.max-stored-size=1MB")) {
             StoredEntries.Catalog catalog = app.getBean(StoredEntries.Catalog.class);
             catalog.evict("apple");
             assertEquals(catalog.product("apple"), catalog.product("apple"));
             assertEquals(List.of("product apple"), catalog.loads());
-            assertEquals(1, logs.with("WARN", "max-stored-size").size(), logs::toString);
-            assertEquals(1, logs.with("WARN", "without its keep-loaded").size(), logs::toString);
+            Sinkron node = app.getBean(Sinkron.class);
+            Apps.await(
+                    "keep-loaded",
+                    () -> node.cluster().status().state().caches().stream()
+                            .anyMatch(use -> use.name().endsWith("products") && use.keepsLoaded()));
         }
     }
 
     @Test
     void keepLoadedIsUnsetByDefaultAndComesFromTheNearestPlace() {
-        assertEquals(Optional.empty(), settings().config("any", 3).keepLoaded());
+        assertEquals(Optional.empty(), settings().config("any").keepLoaded());
         CacheSettings settings =
                 settings("sinkron.cache-defaults.keep-loaded=true", "sinkron.caches.own.keep-loaded=false");
-        assertEquals(Optional.of(true), settings.config("other", 3).keepLoaded());
-        assertEquals(Optional.of(false), settings.config("own", 3).keepLoaded());
+        assertEquals(Optional.of(true), settings.config("other").keepLoaded());
+        assertEquals(Optional.of(false), settings.config("own").keepLoaded());
     }
 
     @Test
@@ -166,7 +166,7 @@ class CacheSettingsTest {
                     "sinkron.caches.reloaded.durability=write-through",
                     "sinkron.caches.reloaded.keep-loaded=false",
                     "sinkron.caches.plain.time-to-live=1h");
-            settings.names().forEach(name -> settings.setup(name, 3));
+            settings.names().forEach(name -> settings.setup(name));
             settings("sinkron.caches.own.durability=write-through", "sinkron.cache-defaults.keep-loaded=true");
             assertEquals(1, logs.with("WARN", "keep-loaded").size(), logs::toString);
             assertEquals(1, logs.with("WARN", "sinkron.caches.unset ").size(), logs::toString);

@@ -59,7 +59,7 @@ class PropertyDefaultsTest {
     private static List<Object> effectOf(Map<String, Object> values) throws Exception {
         SinkronProperties set =
                 new Binder(new MapConfigurationPropertySource(values)).bindOrCreate("sinkron", SinkronProperties.class);
-        CacheSetup cache = new CacheSettings(set, new StandardEnvironment()).setup("c", 3);
+        CacheSetup cache = new CacheSettings(set, new StandardEnvironment()).setup("c");
         List<Object> effect = new ArrayList<>(List.of(
                 set.enabled(),
                 set.required(),

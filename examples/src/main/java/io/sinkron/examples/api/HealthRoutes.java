@@ -35,9 +35,6 @@ final class HealthRoutes {
     /** How long to wait for another member's findings. */
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
-    /** The feature level of the first release that has findings. */
-    private static final int LEVEL_WITH_FINDINGS = 3;
-
     private static final Map<String, Boolean> SCOPES = Map.of("node", false, "cluster", true);
     private static final Map<String, Set<ServiceKind>> SERVICES = Map.of(
             "locks", Set.of(ServiceKind.LOCKS),
@@ -85,11 +82,8 @@ final class HealthRoutes {
             if (!isOfCluster || member.id().equals(cluster.self())) {
                 continue;
             }
-            boolean hasFindings = status.active()
-                    .member(member.id())
-                    .filter(live -> live.level() >= LEVEL_WITH_FINDINGS)
-                    .isPresent();
-            if (hasFindings && MemberApis.canAsk(member, cluster)) {
+            boolean isUp = status.active().member(member.id()).isPresent();
+            if (isUp && MemberApis.canAsk(member, cluster)) {
                 asked.put(member.id().value(), ask(request, member));
             } else {
                 notAsked.add(member.id().value());

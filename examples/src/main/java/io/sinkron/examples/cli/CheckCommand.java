@@ -49,8 +49,8 @@ final class CheckCommand extends ClientCommand {
 
     /** Returns a sentence that names the members that could not be asked for their findings. */
     static String notAsked(JsonNode answer) {
-        return "Not asked (down, without an HTTP API that this node can reach, or of a release before 0.3.0): "
-                + names(answer.path("not_asked")) + ".";
+        return "Not asked (down, or without an HTTP API that this node can reach): " + names(answer.path("not_asked"))
+                + ".";
     }
 
     /**

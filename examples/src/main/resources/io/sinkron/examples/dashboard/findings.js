@@ -47,7 +47,7 @@ function headline(status, report, extra) {
       status.leader && status.tolerable_failures > 0 && ` Up to ${count(status.tolerable_failures, 'more member')} may fail.`,
       !status.leader && `${status.node} knows no leader. It shows the members that it hears as live, and the rest as it was last known.`,
       status.leader && status.members.length === 1 && ' It is the only member.',
-      unasked.length > 0 && ` The findings of ${listed(unasked)} are not shown: that needs an HTTP API of release 0.3.0 or later, at an address that this node can reach.`),
+      unasked.length > 0 && ` The findings of ${listed(unasked)} are not shown: that needs an HTTP API at an address that this node can reach.`),
     findings.length > 0 && h('ul', { class: 'findings' }, findings.map(card))];
 }
 

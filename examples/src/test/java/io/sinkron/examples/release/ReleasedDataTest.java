@@ -25,8 +25,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Opens what each release stored, and finds everything: half of it at that release's feature level, and half after
- * the level was raised. The tests differ in which half comes first. Waits end with the process that made them, so
+ * Opens what each release stored, and finds everything: half of it at the lowest feature level that is served, and
+ * half after the level was raised. The tests differ in which half comes first. Waits end with the process that made them, so
  * {@code ReleasedLogTest} of the core looks for those.
  */
 @Tag("compatibility")
@@ -105,7 +105,9 @@ class ReleasedDataTest {
             new Contents(node, "snapshot", cluster.facts).checkOutdated();
         }
         new Contents(node, atOldLevel, cluster.facts).check(isWarm);
-        assertEquals(release.level(), node.cluster().status().level());
+        assertEquals(
+                Math.max(release.level(), FeatureLevel.LOWEST_SERVED),
+                node.cluster().status().level());
         assertEquals(FeatureLevel.HIGHEST, node.cluster().upgrade());
         new Contents(node, atNewLevel, cluster.facts).check(isWarm);
     }

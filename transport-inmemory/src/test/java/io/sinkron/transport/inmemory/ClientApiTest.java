@@ -291,5 +291,30 @@ class ClientApiTest {
         public void close() {
             transport.close();
         }
+
+        @Override
+        public void renumbered(long incarnation) {
+            transport.renumbered(incarnation);
+        }
+
+        @Override
+        public void belongsTo(long clusterId) {
+            transport.belongsTo(clusterId);
+        }
+
+        @Override
+        public void peers(Map<NodeId, String> addresses) {
+            transport.peers(addresses);
+        }
+
+        @Override
+        public void configure(NodeId self, Map<NodeId, String> members) {
+            transport.configure(self, members);
+        }
+
+        @Override
+        public void featureLevelIs(int level) {
+            transport.featureLevelIs(level);
+        }
     }
 }

@@ -62,6 +62,11 @@ class OwnMemoryStoreTest {
 
         @Override
         public void close() {}
+
+        @Override
+        public CompletionStage<Void> belongsTo(long clusterId) {
+            return CompletableFuture.completedFuture(null);
+        }
     }
 
     @AfterEach

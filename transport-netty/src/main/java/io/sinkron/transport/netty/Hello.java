@@ -189,7 +189,8 @@ record Hello(
         if (theirs.common(ours).isEmpty()) {
             throw new BadFrameException("the two nodes run incompatible releases of Sinkron: in their handshake, "
                     + what + " of version " + theirs + " were offered, but only " + ours
-                    + " are accepted. Don't skip a release when you upgrade");
+                    + " are accepted. Clients need 0.7.0 or later. To upgrade from 0.8.0 or older, stop all members"
+                    + " first, or go through 1.1.0");
         }
     }
 }

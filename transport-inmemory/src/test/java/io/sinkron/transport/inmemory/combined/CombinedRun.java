@@ -49,14 +49,15 @@ final class CombinedRun {
         this.operator = new Operator(shop, senders, workers);
     }
 
-    /** Runs a seed at a feature level, and returns the first breach of each rule. Odd seeds use an external store. */
+    /** Runs a seed, and returns the first breach of each rule. Odd seeds use an external store with the rules of this level. */
     static Map<Rule, String> breaches(long seed, int level, Coverage coverage) {
         Draws draws = new Draws(seed);
         boolean isExternal = seed % 2 != 0;
         try (SimulatedNodes cluster = new SimulatedNodes(
                 draws.chance(0.3) ? 3 : 1,
                 seed,
-                options -> (isExternal ? SimulatedNodes.withExternalQueues(options) : options).withLevel(level))) {
+                options -> isExternal ? SimulatedNodes.withExternalQueues(options) : options)) {
+            cluster.store().queueRulesOf(level);
             Shop shop = new Shop(cluster, draws, coverage, cluster.addClient(), isExternal);
             CombinedRun run = new CombinedRun(shop);
             run.work();
@@ -72,8 +73,9 @@ final class CombinedRun {
 
     /** Checks only the progress of a message behind a throttled tenant's backlog, which few seeds build up. */
     static Map<Rule, String> breachesBehindThrottled(long seed, int level) {
-        try (SimulatedNodes cluster = new SimulatedNodes(1, seed, options -> options.withLevel(level))) {
-            Shop shop = new Shop(cluster, new Draws(seed), new Coverage(), cluster.addClient(), false);
+        try (SimulatedNodes cluster = new SimulatedNodes(1, seed, SimulatedNodes::withExternalQueues)) {
+            cluster.store().queueRulesOf(level);
+            Shop shop = new Shop(cluster, new Draws(seed), new Coverage(), cluster.addClient(), true);
             CombinedRun run = new CombinedRun(shop);
             shop.isThrottling = true;
             run.operator.createQueues();

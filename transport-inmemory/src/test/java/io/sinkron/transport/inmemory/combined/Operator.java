@@ -2,7 +2,6 @@ package io.sinkron.transport.inmemory.combined;
 
 import io.sinkron.BadRequestException;
 import io.sinkron.CallOptions;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.NoSuchQueueException;
@@ -168,14 +167,8 @@ final class Operator {
         emptied(name);
     }
 
-    /** Frees a queue of its redriven messages. Below feature level 5 only room in their targets can do that. */
+    /** Frees a queue of its redriven messages. */
     void discardRedriven(String name) {
-        if (shop.cluster.node(0).cluster().status().level() < FeatureLevel.V5) {
-            for (String to : Shop.QUEUES) {
-                configured(to, shop.ask(to, queue -> queue.reconfigure(old -> old.maxBytes(0))));
-            }
-            return;
-        }
         shop.peek(name, MessageState.DELAYED).forEach(waiting -> shop.jobOf(waiting).mayBeGone = true);
         shop.excuse(name);
         workers.emptied(name);

@@ -62,15 +62,6 @@ class GrowingVersionsTest {
     }
 
     @Test
-    void atTheFirstFeatureLevelWithinTheRangeOfTheView() {
-        try (SimulatedNodes three = new SimulatedNodes(Memory.EXTERNAL, options -> options.withLevel(1))) {
-            emptyAndDestroy(three, 0);
-            long version = three.call(0, () -> write(three.node(0), 0));
-            assertEquals(three.node(0).cluster().status().active().epoch(), version >> 32);
-        }
-    }
-
-    @Test
     void overMovesOfMainMemoryWithTheirEntriesAndRemovals() {
         try (SimulatedNodes three = new SimulatedNodes(Memory.EXTERNAL)) {
             long last = 0;

@@ -171,21 +171,6 @@ class NothingLeftTest {
     }
 
     @ParameterizedTest
-    @EnumSource(Memory.class)
-    void namesThatWereDestroyedAtTheFirstLevelGoWithTheUpgrade(Memory memory) {
-        try (SimulatedNodes three = new SimulatedNodes(memory, options -> options.withLevel(1))) {
-            useNamesOnce(three);
-            for (int node = 0; node < 3; node++) {
-                three.machine(node).crash(false);
-                three.machine(node).start(three.machine(node).options().withLevel(2));
-                three.awaitReady();
-            }
-            three.run(0, () -> three.node(0).cluster().upgrade());
-            assertNothingAfterAMinute(three);
-        }
-    }
-
-    @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aFullClusterTakesNoMoreKeysAndCanBeEmptied(boolean destroys) {
         try (SimulatedNodes three = new SimulatedNodes(Memory.REPLICATED)) {

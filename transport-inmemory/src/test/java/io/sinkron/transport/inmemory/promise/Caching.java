@@ -111,11 +111,9 @@ final class Caching implements Activity {
                             return map(caller).putAsync(key, value, PutOptions.DEFAULT, options);
                         }));
         if (put.isDone()) {
-            // Over invalidateAll, versions grow only from feature level 2 on, whose versions are far greater.
-            boolean isAtLevel1 = run.has(Habit.UPGRADING) && put.value() < 1L << 48;
             run.check(
                     Promise.VERSIONS_GROW,
-                    put.value() > before || (isAtLevel1 && run.has(Habit.ADMINISTRATORS) && before < 1L << 48),
+                    put.value() > before,
                     () -> "'" + key + "' gets version " + put.value() + " after " + before);
             seen(key, put.value());
         }

@@ -21,11 +21,10 @@ class CancelledReceiveTest {
     private static final Duration STEP = Duration.ofMillis(40);
 
     @ParameterizedTest
-    @CsvSource({"false, 1, false", "false, 3, true", "true, 3, false"})
-    void itsMessageIsBackBeforeTheSessionEnds(boolean isClient, int level, boolean isExternal) {
+    @CsvSource({"false, false", "false, true", "true, false"})
+    void itsMessageIsBackBeforeTheSessionEnds(boolean isClient, boolean isExternal) {
         try (SimulatedNodes three = new SimulatedNodes(
-                Memory.REPLICATED,
-                options -> (isExternal ? SimulatedNodes.withExternalQueues(options) : options).withLevel(level))) {
+                Memory.REPLICATED, options -> isExternal ? SimulatedNodes.withExternalQueues(options) : options)) {
             int worker = isClient ? three.addClient() : (three.leader() + 1) % 3;
             int member = isClient ? three.memberOf(worker) : worker;
             int owner = (member + 1) % 3;

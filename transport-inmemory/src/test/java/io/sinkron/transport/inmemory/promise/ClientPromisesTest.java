@@ -101,14 +101,15 @@ class ClientPromisesTest {
     @Test
     void aClientRaisesTheFeatureLevelThatAllMembersKnow() {
         try (SimulatedNodes old =
-                new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V2))) {
+                new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.LOWEST_SERVED))) {
             for (SimulatedNode member : old.machines()) {
                 member.crash(false);
                 member.start(member.options().withLevel(FeatureLevel.HIGHEST));
                 old.awaitReady();
             }
             int operator = old.addClient();
-            assertEquals(FeatureLevel.V2, old.node(0).cluster().status().level());
+            assertEquals(
+                    FeatureLevel.LOWEST_SERVED, old.node(0).cluster().status().level());
             assertEquals(
                     FeatureLevel.HIGHEST,
                     old.call(operator, () -> old.node(operator).cluster().upgrade()));

@@ -4,7 +4,6 @@ import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cluster.CacheUse;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.simulation.check.History;
 import io.sinkron.simulation.check.Linearizability;
 import io.sinkron.simulation.check.Linearizability.Verdict;
@@ -77,15 +76,9 @@ final class Evicting implements Activity {
                         .build());
     }
 
-    private static boolean mayEvict(Caller caller) {
-        return caller.node().cluster().status().level() >= FeatureLevel.V3;
-    }
-
     private void use(Caller caller) {
         String key = caller.pick(KEYS);
-        if (!mayEvict(caller)) {
-            return;
-        } else if (caller.chance(0.5)) {
+        if (caller.chance(0.5)) {
             read(caller, key);
             return;
         }
@@ -118,9 +111,6 @@ final class Evicting implements Activity {
     }
 
     private void load(Caller caller) {
-        if (!mayEvict(caller)) {
-            return;
-        }
         String key = "page-" + (caller.chance(0.6) ? ++pages : caller.random().nextInt(pages + 1));
         Ending<Optional<String>> read = caller.block(
                 Duration.ZERO,

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.sinkron.BadRequestException;
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.StateFullException;
@@ -16,7 +15,6 @@ import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cluster.CacheUse;
 import io.sinkron.cluster.NodeStatus.StateUse;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import java.time.Duration;
@@ -211,17 +209,6 @@ class EvictionPromisesTest {
         three.run(0, () -> bounded.put("page", PAGE));
         three.pass(SETTLING);
         assertEquals(50_000, use(2, "pages").maxStoredBytes(), "the node with the bound has set it again");
-    }
-
-    @Test
-    void aBoundNeedsFeatureLevelThree() {
-        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V2));
-        CacheConfig<String, String> config =
-                CacheConfig.builder("pages").maxStoredBytes(50_000).build();
-        BadRequestException refused = assertThrows(
-                BadRequestException.class,
-                () -> three.run(0, () -> three.node(0).cache(config).put("page", PAGE)));
-        assertTrue(refused.getMessage().contains("maxStoredBytes needs the feature level 3"), refused::getMessage);
     }
 
     @ParameterizedTest

@@ -239,14 +239,14 @@ class FindingPromisesTest {
 
     @Test
     void releasesDifferDuringAnUpgrade() {
-        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V2));
+        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V7));
         awaitExactly(0);
         upgrade(2);
         assertEquals(
-                "the members run different releases: 0.2.0 at [n1, n2], 0.3.0 at [n3]",
+                "the members run different releases: 0.7.0 at [n1, n2], 0.8.0 at [n3]",
                 awaitMessage(0, FindingCode.RELEASES_DIFFER));
         assertEquals(
-                List.of("0.2.0", "0.2.0", "0.3.0"),
+                List.of("0.7.0", "0.7.0", "0.8.0"),
                 cluster(0).members().stream().map(ClusterMember::release).toList());
         upgrade(1);
         upgrade(0);
@@ -256,7 +256,7 @@ class FindingPromisesTest {
     private void upgrade(int index) {
         SimulatedNode node = three.machine(index);
         node.crash(true);
-        node.start(node.options().withLevel(FeatureLevel.V3));
+        node.start(node.options().withLevel(FeatureLevel.V8));
         three.pass(Duration.ofSeconds(3));
         three.awaitReady();
     }

@@ -76,11 +76,11 @@ class ForgettingPromisesTest {
                 three.call(0, () -> three.node(0).cluster().upgrade()));
     }
 
-    /** The loaded values are beyond their share, so the rise of the level would evict some at once. */
+    /** The loaded values are beyond their share, so some are evicted. */
     @ParameterizedTest
     @CsvSource({"REPLICATED, false", "REPLICATED, true", "EXTERNAL, true"})
     void anIdleCacheKeepsWhatItHasLoadedWhenTheLevelRises(Memory memory, boolean isClient) {
-        three = new SimulatedNodes(memory, options -> options.withLevel(FeatureLevel.V2));
+        three = new SimulatedNodes(memory, options -> options.withLevel(FeatureLevel.LOWEST_SERVED));
         restartWithHighestLevel();
         int node = isClient ? three.addClient() : 1;
         CoherentCache<String, String> kept =
@@ -151,9 +151,9 @@ class ForgettingPromisesTest {
 
     /** The holder of a backup misses its release, and stores the old value when the writer dies. */
     @ParameterizedTest
-    @CsvSource({"REPLICATED, removed, 4", "REPLICATED, expired, 3", "EXTERNAL, removed, 3", "EXTERNAL, expired, 4"})
-    void noOlderValueReturnsAfterALongPartialCut(Memory memory, String end, int firstLevel) {
-        three = new SimulatedNodes(memory, options -> options.withLevel(firstLevel));
+    @CsvSource({"REPLICATED, removed", "REPLICATED, expired", "EXTERNAL, removed", "EXTERNAL, expired"})
+    void noOlderValueReturnsAfterALongPartialCut(Memory memory, String end) {
+        three = new SimulatedNodes(memory, options -> options.withLevel(FeatureLevel.LOWEST_SERVED));
         restartWithHighestLevel();
         three.pass(Duration.ofSeconds(2));
         int leader = three.leader();

@@ -56,7 +56,7 @@ enum Habit {
     CLOSING_NODES(0.3),
     /** Voters leave the cluster, alone or together, and are added again. */
     LEAVING(0.2),
-    /** The cluster is founded at the first feature level, and upgraded node by node. */
+    /** The cluster is founded at the previous feature level, and upgraded node by node. */
     UPGRADING(0.15),
     /** The state's budget is so small that it is reached. */
     SMALL_BUDGET(0.35),

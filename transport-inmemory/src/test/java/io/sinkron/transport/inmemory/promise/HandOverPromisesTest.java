@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockSession;
 import io.sinkron.node.NodeLimits;
@@ -21,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A planned hand-over of the leadership costs a living holder nothing, however slow the log is. */
 class HandOverPromisesTest {
@@ -35,10 +34,9 @@ class HandOverPromisesTest {
         three.close();
     }
 
-    private void start(int level) {
+    private void start() {
         three = new SimulatedNodes(
-                Memory.REPLICATED,
-                options -> options.withLevel(level).withLimits(NodeLimits.DEFAULT.withStateBudgetBytes(64 << 20)));
+                Memory.REPLICATED, options -> options.withLimits(NodeLimits.DEFAULT.withStateBudgetBytes(64 << 20)));
     }
 
     /** Returns the new leader. */
@@ -60,9 +58,9 @@ class HandOverPromisesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"3, false", "3, true", "4, true"})
-    void aSlowLogAfterAHandOverCostsNoLock(int level, boolean isAnotherSessionDead) {
-        start(level);
+    @ValueSource(booleans = {false, true})
+    void aSlowLogAfterAHandOverCostsNoLock(boolean isAnotherSessionDead) {
+        start();
         three.machines().forEach(member -> three.network().access().rate(member.id(), 1));
         LockHandle lock = three.call(
                 0, () -> three.node(0).locks().openSession(TIME_TO_LIVE, "").lock("report", Duration.ZERO));
@@ -84,7 +82,7 @@ class HandOverPromisesTest {
     @Test
     @Tag("slow")
     void thousandsOfSessionsOutliveHandOversBetweenRegions() {
-        start(FeatureLevel.HIGHEST);
+        start();
         three.machines().forEach(member -> three.network().access().distance(member.id(), Duration.ofMillis(25)));
         List<CompletableFuture<LockSession>> sessions = three.call(
                 0,

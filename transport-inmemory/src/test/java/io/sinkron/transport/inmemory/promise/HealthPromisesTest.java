@@ -16,14 +16,12 @@ import io.sinkron.SinkronException;
 import io.sinkron.UnavailableException;
 import io.sinkron.cluster.ClusterMember;
 import io.sinkron.cluster.ClusterService;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockService;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.DiskQuality;
-import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -279,29 +277,8 @@ class HealthPromisesTest {
     }
 
     @Test
-    void linksAreJudgedFromTheRiseOfTheLevelOn() {
-        three.close();
-        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V3));
-        pass(10);
-        assertEquals(List.of(), cluster(0).findings());
-        for (SimulatedNode node : three.machines()) {
-            node.crash(true);
-            node.wallClockOff(1);
-            node.start(node.options().withLevel(FeatureLevel.V4));
-            pass(8);
-            assertEquals(List.of(), messages(0, FindingCode.MEMBER_UNREACHABLE));
-        }
-        three.run(0, () -> cluster(0).upgrade());
-        allNodesNameALinkThatIsCutInOneDirection();
-    }
-
-    @ParameterizedTest
-    @ValueSource(ints = {FeatureLevel.V3, FeatureLevel.V4})
-    void withoutAMajorityOnlyMembersThatAnswerAreLive(int level) {
-        three.close();
-        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(level));
+    void withoutAMajorityOnlyMembersThatAnswerAreLive() {
         int client = three.addClient();
-        // Below level 4, only the leader hears from all members.
         three.run(2, () -> cluster(2).transferLeadership(name(2)));
         pass(1);
         three.machine(0).crash(true);

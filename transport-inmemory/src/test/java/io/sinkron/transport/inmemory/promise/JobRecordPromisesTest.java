@@ -5,11 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.sinkron.BadRequestException;
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.Finding;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.common.Limits;
 import io.sinkron.lock.JobAdministration;
 import io.sinkron.lock.JobStateException;
@@ -486,29 +484,6 @@ class JobRecordPromisesTest {
         assertState("SUCCEEDED");
         assertEquals(
                 "JobRecordPromisesTest$1", status().lastFailure().orElseThrow().error());
-    }
-
-    @Test
-    void aJobIsAnnouncedOnceTheLevelIsRaised() {
-        int pod = start(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V5));
-        locks(pod).schedule("j", dailyIn(5), counted);
-        pass(10);
-        for (int node : List.of(0, pod)) {
-            nodes.run(
-                    node,
-                    () -> assertThrows(
-                            BadRequestException.class, () -> locks(node).jobs().pause("j")));
-        }
-        for (var member : nodes.machines()) {
-            member.crash(false);
-            member.start(member.options().withLevel(FeatureLevel.V6));
-            member.setWallClock(0);
-            nodes.awaitReady();
-        }
-        nodes.run(0, () -> nodes.node(0).cluster().upgrade());
-        assertNoAlarmFor(90);
-        assertState("unknown");
-        assertEquals(1, runs.size());
     }
 
     @Test

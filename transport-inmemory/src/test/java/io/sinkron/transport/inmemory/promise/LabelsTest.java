@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.NodeId;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.LeaderElection;
 import io.sinkron.lock.LockAdministration;
 import io.sinkron.lock.LockRequest;
@@ -18,17 +17,17 @@ import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** An operator can tell which program holds a lock, waits for it, or leads. */
 class LabelsTest {
     private SimulatedNodes three;
     private int client;
 
-    private void start(int level) {
-        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(level));
+    @BeforeEach
+    void start() {
+        three = new SimulatedNodes(Memory.REPLICATED);
         client = three.addClient();
     }
 
@@ -43,7 +42,6 @@ class LabelsTest {
 
     @Test
     void membersAndClientsSeeTheLabelsOfHoldersAndWaiters() {
-        start(FeatureLevel.HIGHEST);
         LockRequest request = LockRequest.exclusive("report");
         three.call(0, () -> three.node(0).locks().lock(request.label("export")));
         three.call(
@@ -66,10 +64,8 @@ class LabelsTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {FeatureLevel.V2, FeatureLevel.HIGHEST})
-    void everyCandidateNamesTheLeader(int level) {
-        start(level);
+    @Test
+    void everyCandidateNamesTheLeader() {
         LeaderElection first = elect(client);
         LeaderElection second = elect(1);
         NodeId leader = three.node(client).cluster().self();

@@ -88,7 +88,7 @@ class ListenerPromisesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void theLossOfTheLastEventIsReported(boolean isClient) {
-        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V3));
+        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.LOWEST_SERVED));
         for (SimulatedNode member : three.machines()) {
             member.crash(false);
             member.start(member.options().withLevel(FeatureLevel.HIGHEST));

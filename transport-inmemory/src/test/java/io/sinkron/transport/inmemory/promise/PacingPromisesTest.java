@@ -5,9 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.sinkron.BadRequestException;
 import io.sinkron.Codec;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
@@ -98,25 +96,6 @@ class PacingPromisesTest {
         assertBetween(Duration.ofMillis(1_400), Duration.ofMillis(1_600), span());
         three.pass(SECOND.dividedBy(10));
         assertEquals(1, stats().acked());
-    }
-
-    @Test
-    void belowTheThirdLevelAPostponementIsAFailureOfItsHandler() {
-        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V2));
-        int client = three.addClient();
-        assertThrows(
-                BadRequestException.class,
-                () -> three.run(client, () -> queue(client).reconfigure(settings -> settings.maxBytes(1))));
-        send(1, Message.of("job"));
-        List<Integer> failures = new ArrayList<>();
-        three.run(
-                1,
-                () -> queue(1).subscribe(job -> {
-                    failures.add(job.failures());
-                    job.postpone(SECOND);
-                }));
-        three.pass(SECOND.multipliedBy(2));
-        assertEquals(List.of(0, 1), failures);
     }
 
     // Rates
@@ -251,8 +230,7 @@ class PacingPromisesTest {
 
     @Test
     void aSenderThatStandsStillAtAnyStepCancelsNoLaterMessage() {
-        // Only below level 4 the call has several steps.
-        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V3));
+        three = new SimulatedNodes(Memory.REPLICATED);
         int client = three.addClient();
         int member = three.memberOf(client);
         for (int micros = 0; micros < 6_000; micros += 250) {

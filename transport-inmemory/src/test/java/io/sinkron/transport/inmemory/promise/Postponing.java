@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Fills a queue that is bounded in bytes, while its handlers postpone most messages. Both need feature level 3. */
+/** Fills a queue that is bounded in bytes, while its handlers postpone most messages. */
 final class Postponing implements Activity {
     private static final String BODY = "x".repeat(600);
     private static final int ROOM = 6;

@@ -9,18 +9,15 @@ import io.sinkron.BadRequestException;
 import io.sinkron.Codec;
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
-import io.sinkron.queue.NoSuchQueueException;
 import io.sinkron.queue.PurgeOptions;
 import io.sinkron.queue.QueueFullException;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.queue.QueueStats;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
-import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -44,38 +41,16 @@ class QueueProgressPromisesTest {
     private final List<String> handled = new ArrayList<>();
     private SimulatedNodes cluster;
     private int client;
-    private int levelBefore;
 
     @AfterEach
     void stop() {
         cluster.close();
     }
 
-    private void start(boolean isExternal, int level) {
-        cluster = new SimulatedNodes(
-                1, 1, options -> (isExternal ? SimulatedNodes.withExternalQueues(options) : options).withLevel(level));
+    private void start(boolean isExternal) {
+        cluster =
+                new SimulatedNodes(1, 1, options -> isExternal ? SimulatedNodes.withExternalQueues(options) : options);
         client = cluster.addClient();
-    }
-
-    private void startBeforeTheRise(boolean isExternal) {
-        startBeforeTheRise(isExternal, FeatureLevel.V3);
-    }
-
-    /** Starts a member of this release in a cluster that stays at an earlier level until {@link #rise}. */
-    private void startBeforeTheRise(boolean isExternal, int level) {
-        levelBefore = level;
-        start(isExternal, level);
-        SimulatedNode member = cluster.machine(0);
-        member.crash(false);
-        member.start(member.options().withLevel(FeatureLevel.HIGHEST));
-        cluster.awaitReady();
-        cluster.memberOf(client);
-    }
-
-    private void rise() {
-        assertEquals(levelBefore, cluster.node(0).cluster().status().level());
-        cluster.run(0, () -> cluster.node(0).cluster().upgrade());
-        cluster.pass(SECOND);
     }
 
     private <T> T ask(String queue, Function<MessageQueue<String>, T> call) {
@@ -118,7 +93,7 @@ class QueueProgressPromisesTest {
     @ParameterizedTest
     @CsvSource({"false, 5, 0", "false, 0, 8000", "true, 5, 0", "true, 0, 8000"})
     void deadLettersReturnBetweenTwoFullQueues(boolean isExternal, long maxLength, long maxBytes) {
-        start(isExternal, FeatureLevel.HIGHEST);
+        start(isExternal);
         int sent = fillWithDeadLetters(
                 QueueSettings.defaults().maxLength(maxLength).maxBytes(maxBytes));
         tell("jobs", jobs -> jobs.subscribe(job -> handled.add(job.id())));
@@ -132,23 +107,8 @@ class QueueProgressPromisesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void theRiseEndsACircleOfWaitingMoves(boolean isExternal) {
-        startBeforeTheRise(isExternal);
-        fillWithDeadLetters(QueueSettings.defaults().maxLength(3));
-        redrive();
-        cluster.pass(SECOND.multipliedBy(10));
-        assertEquals(2, stuck().size());
-        rise();
-        cluster.pass(SECOND.multipliedBy(10));
-        assertEquals(
-                List.of(3L, 3L), List.of(stats("jobs").ready(), stats("failed").ready()));
-        assertEquals(List.of(), stuck());
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
     void messagesThatCannotMoveAreAFindingUntilAPurgeDiscardsThem(boolean isExternal) {
-        start(isExternal, FeatureLevel.HIGHEST);
+        start(isExternal);
         fillWithDeadLetters(QueueSettings.defaults().maxLength(3));
         cluster.pass(SECOND.multipliedBy(10));
         assertEquals(List.of("the queue 'jobs' has dead letters that can't move to 'failed': it is full"), stuck());
@@ -162,8 +122,8 @@ class QueueProgressPromisesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void postponedMessagesLetOthersBeginAfterTheRise(boolean isExternal) {
-        startBeforeTheRise(isExternal);
+    void postponedMessagesLetOthersBegin(boolean isExternal) {
+        start(isExternal);
         tell("calls", calls -> calls.sendAll(Collections.nCopies(10, Message.of("throttled"))));
         tell("calls", calls -> calls.sendAll(Collections.nCopies(3, Message.of("healthy"))));
         ConsumerOptions paced = ConsumerOptions.defaults().rate(10, SECOND);
@@ -179,16 +139,13 @@ class QueueProgressPromisesTest {
                         },
                         paced));
         cluster.pass(SECOND.multipliedBy(3));
-        assertEquals(List.of(), handled, "at level 3 a postponed message keeps its place");
-        rise();
-        cluster.pass(SECOND.multipliedBy(2));
         assertEquals(3, handled.size());
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aVersionIsReplacedHoweverLongItHasWaitedAlsoInAFullQueue(boolean isExternal) {
-        start(isExternal, FeatureLevel.HIGHEST);
+        start(isExternal);
         tell("reindex", queue -> queue.configure(QueueSettings.defaults().maxLength(2)));
         tell("reindex", queue -> queue.sendLatest("doc", "v1", Duration.ZERO));
         tell("reindex", queue -> queue.receive(1, SECOND).get(0).postpone(Duration.ofMinutes(10)));
@@ -204,13 +161,12 @@ class QueueProgressPromisesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aVersionFromBeforeTheRiseIsReplacedByAnySender(boolean isExternal) {
-        startBeforeTheRise(isExternal);
+    void aVersionIsReplacedByAnySender(boolean isExternal) {
+        start(isExternal);
         Duration quiet = SECOND.multipliedBy(5);
         tell("reindex", queue -> queue.subscribe(job -> handled.add(job.value())));
         tell("reindex", queue -> queue.sendLatest("doc", "v1", quiet));
         tell("reindex", queue -> queue.sendLatest("doc", "v2", quiet));
-        rise();
         client = cluster.addClient();
         tell("reindex", queue -> queue.sendLatest("doc", "v3", quiet));
         tell("reindex", queue -> queue.sendLatest("doc", "v4", quiet));
@@ -220,8 +176,8 @@ class QueueProgressPromisesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aWaitingConsumerGetsTheFirstSendOfAGroupAtTheRise(boolean isExternal) {
-        startBeforeTheRise(isExternal);
+    void aWaitingConsumerGetsTheFirstSendOfAGroup(boolean isExternal) {
+        start(isExternal);
         tell(
                 "orders",
                 orders -> orders.sendAll(List.of(
@@ -229,14 +185,12 @@ class QueueProgressPromisesTest {
                         Message.of("cancel").group("order").priority(9).delay(Duration.ofHours(1)))));
         tell("orders", orders -> orders.subscribe(order -> handled.add(order.value())));
         cluster.pass(SECOND);
-        assertEquals(List.of(), handled, "at level 3 the higher priority comes first");
-        rise();
         assertEquals(List.of("create"), handled);
     }
 
     @Test
     void aPriorityDoesNotOvertakeARetryInItsGroup() {
-        start(false, FeatureLevel.HIGHEST);
+        start(false);
         tell("orders", orders -> {
             orders.send(Message.of("create").group("order"));
             Delivery<String> first = orders.receive(1, SECOND).get(0);
@@ -250,11 +204,9 @@ class QueueProgressPromisesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aNamedDeadLetterQueueExistsFromTheRiseOnAndKeepsItsSettings(boolean isExternal) {
-        startBeforeTheRise(isExternal);
+    void aNamedDeadLetterQueueExistsAndKeepsItsSettings(boolean isExternal) {
+        start(isExternal);
         tell("jobs", jobs -> jobs.configure(WITH_DEAD_LETTERS));
-        assertThrows(NoSuchQueueException.class, () -> stats("failed"));
-        rise();
         assertEquals(0, redrive());
 
         tell("failed", failed -> failed.configure(QueueSettings.defaults().maxLength(7)));
@@ -266,7 +218,7 @@ class QueueProgressPromisesTest {
 
     @Test
     void aSendThatCanNeverFitIsNotRetryable() {
-        start(false, FeatureLevel.HIGHEST);
+        start(false);
         tell(
                 "jobs",
                 jobs -> jobs.configure(QueueSettings.defaults().maxLength(1).maxBytes(1_000)));
@@ -295,9 +247,9 @@ class QueueProgressPromisesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"false, 4", "false, 5", "true, 4", "true, 5"})
-    void redrivenMessagesOutlastAPurgeAndADropOfTheirSource(boolean isExternal, int level) {
-        start(isExternal, level);
+    @ValueSource(booleans = {false, true})
+    void redrivenMessagesOutlastAPurgeAndADropOfTheirSource(boolean isExternal) {
+        start(isExternal);
         tell("jobs", jobs -> jobs.configure(WITH_DEAD_LETTERS.maxLength(5)));
         tell("failed", failed -> failed.sendAll(Collections.nCopies(20, Message.of("job"))));
         assertEquals(20, redrive());
@@ -313,8 +265,8 @@ class QueueProgressPromisesTest {
 
     @ParameterizedTest
     @CsvSource({"false, 1, 0", "false, 0, 2000", "true, 1, 0", "true, 0, 2000"})
-    void aMistakenRedriveCanBeDiscardedFromTheRiseOn(boolean isExternal, long maxLength, long maxBytes) {
-        startBeforeTheRise(isExternal, FeatureLevel.V4);
+    void aMistakenRedriveCanBeDiscarded(boolean isExternal, long maxLength, long maxBytes) {
+        start(isExternal);
         tell(
                 "jobs",
                 jobs -> jobs.configure(WITH_DEAD_LETTERS.maxLength(maxLength).maxBytes(maxBytes)));
@@ -322,10 +274,6 @@ class QueueProgressPromisesTest {
         tell("failed", failed -> failed.sendAll(Collections.nCopies(5, Message.of("x".repeat(5_000)))));
         redrive();
         PurgeOptions discard = PurgeOptions.defaults().discardRedriven(true);
-        String refusal =
-                assertThrows(BadRequestException.class, () -> purge(discard)).getMessage();
-        assertTrue(refusal.contains("discardRedriven needs the feature level 5"), refusal);
-        rise();
         assertEquals(5, purge(discard));
         assertEquals(1, stats("jobs").ready());
         drop();
@@ -333,11 +281,9 @@ class QueueProgressPromisesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aBusyKeyIsDeliveredOnceInEachPassThroughABacklogFromTheRiseOn(boolean isExternal) {
-        startBeforeTheRise(isExternal, FeatureLevel.V4);
+    void aBusyKeyIsDeliveredOnceInEachPassThroughABacklog(boolean isExternal) {
+        start(isExternal);
         tell("jobs", jobs -> jobs.sendAll(Collections.nCopies(4, Message.of("other"))));
-        assertEquals(0, ask("jobs", QueueProgressPromisesTest::busyAmongTwenty).intValue());
-        rise();
         assertEquals(4, ask("jobs", QueueProgressPromisesTest::busyAmongTwenty).intValue());
     }
 
@@ -360,15 +306,14 @@ class QueueProgressPromisesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aGroupFromBeforeTheRiseKeepsItsOrderThroughRedrivesInPortions(boolean isExternal) {
-        startBeforeTheRise(isExternal, FeatureLevel.V4);
+    void aGroupKeepsItsOrderThroughRedrivesInPortions(boolean isExternal) {
+        start(isExternal);
         tell("failed", failed -> {
             failed.send("newsletter");
             failed.send(Message.of("opened").group("account").priority(0));
             failed.send(Message.of("closed").group("account").priority(8));
             failed.send(Message.of("reset").priority(9));
         });
-        rise();
         for (String expected : List.of("reset", "opened", "closed", "newsletter")) {
             cluster.run(
                     client, () -> assertEquals(1, cluster.node(client).queues().redrive("failed", "jobs", 1)));

@@ -156,7 +156,7 @@ class RatePromisesTest {
 
     @Test
     void consumersThatAreIdleSinceBeforeTheRiseOfTheLevelKeepTheOrderToo() {
-        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V3));
+        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.LOWEST_SERVED));
         for (SimulatedNode member : three.machines()) {
             member.crash(false);
             member.start(member.options().withLevel(FeatureLevel.HIGHEST));
@@ -165,7 +165,8 @@ class RatePromisesTest {
         subscribeFarAndNear();
         send(1);
         three.until(() -> begun.size() == 1);
-        assertEquals(FeatureLevel.V3, three.node(0).cluster().status().level());
+        assertEquals(
+                FeatureLevel.LOWEST_SERVED, three.node(0).cluster().status().level());
         three.run(0, () -> three.node(0).cluster().upgrade());
         three.pass(ofSeconds(22));
         begun.clear();

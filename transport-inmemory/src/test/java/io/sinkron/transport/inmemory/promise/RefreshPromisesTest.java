@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.BadRequestException;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import java.time.Duration;
@@ -182,29 +181,6 @@ class RefreshPromisesTest {
         assertEquals(2, loads, "the claim lasts for the loader's timeout and two seconds");
         poll(List.of(node), Duration.ofMillis(2_500));
         assertEquals(Optional.of("new"), read());
-    }
-
-    @Test
-    void cachesThatWereOpenedBeforeLevelFourDateTheirEntriesAfterIt() {
-        three.close();
-        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V3));
-        node = three.addClient();
-        load(options -> options.timeToLive(Duration.ofDays(1)));
-        int other = three.addClient();
-        open(other, Duration.ofMinutes(1), LOAD);
-        for (int member = 0; member < 3; member++) {
-            three.machine(member).crash(false);
-            three.machine(member).start(three.machine(member).options().withLevel(FeatureLevel.V4));
-            three.awaitReady();
-        }
-        three.run(0, () -> three.node(0).cluster().upgrade());
-        three.pass(AGE);
-        poll(List.of(node), LOAD.multipliedBy(2));
-        assertEquals(2, loads, "the entry of level 3 is dated by its end");
-        poll(List.of(other), Duration.ofSeconds(1));
-        assertEquals(2, loads);
-        poll(List.of(other), Duration.ofMillis(1_500));
-        assertEquals(3, loads, "the reader has another time to live than the entry");
     }
 
     @Test

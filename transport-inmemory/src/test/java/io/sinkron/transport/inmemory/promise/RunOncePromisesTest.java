@@ -14,7 +14,6 @@ import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.SinkronException;
 import io.sinkron.StateFullException;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.LockAdministration;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockService;
@@ -30,7 +29,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -214,21 +212,6 @@ class RunOncePromisesTest {
                 }));
         assertTrue(fire(0, 2));
         assertThrows(StateFullException.class, () -> three.call(0, () -> locks(0).runOnce("new", 1, lock -> {})));
-    }
-
-    @Test
-    @Tag("slow")
-    void theFirstFeatureLevelHasNoTicks() {
-        try (SimulatedNodes old = new SimulatedNodes(Memory.REPLICATED, node -> node.withLevel(FeatureLevel.V1))) {
-            LockService locks = old.node(0).locks();
-            IllegalArgumentException refused = assertThrows(
-                    IllegalArgumentException.class, () -> old.call(0, () -> locks.runOnce(JOB, 1, lock -> {})));
-            assertTrue(refused.getMessage().contains("feature level 2"), refused::getMessage);
-            long index = old.node(0).cluster().status().appliedIndex();
-            assertEquals(
-                    Optional.empty(), old.call(0, () -> locks.administration().forgetTick(JOB)));
-            assertEquals(index, old.node(0).cluster().status().appliedIndex());
-        }
     }
 
     private List<String> findings(int node) {

@@ -5,9 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.sinkron.BadRequestException;
 import io.sinkron.IndeterminateException;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.NotHolderException;
@@ -109,13 +107,5 @@ class RunUntilDonePromisesTest {
         three.pass(LockRequest.MAX_WAIT.plusSeconds(10));
         three.run(0, earlier::close);
         assertEquals(List.of(true, false), calls.stream().map(three::await).toList());
-    }
-
-    @Test
-    void itNeedsTheThirdFeatureLevel() {
-        three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V2));
-        int client = three.addClient();
-        assertThrows(BadRequestException.class, () -> three.await(call(0, 1, () -> {})));
-        assertThrows(BadRequestException.class, () -> three.await(call(client, 1, () -> {})));
     }
 }

@@ -66,7 +66,6 @@ class ConsumersTest {
     private final List<String> begun = new ArrayList<>();
 
     private int nodes = 1;
-    private int level = 2;
     private boolean hasStoreOutside;
 
     @BeforeEach
@@ -89,11 +88,10 @@ class ConsumersTest {
 
     /** The poison comes first, or in the middle of a stream that the consumer receives far ahead. */
     @ParameterizedTest
-    @CsvSource({"0, 1, 2", "40, 1, 2", "40, 4, 2", "40, 4, 1"})
+    @CsvSource({"0, 1", "40, 1", "40, 4"})
     @Tag("slow")
-    void aJobThatCrashesItsWorkersIsGivenUpAlone(int before, int concurrency, int featureLevel) {
+    void aJobThatCrashesItsWorkersIsGivenUpAlone(int before, int concurrency) {
         nodes = 3;
-        level = featureLevel;
         Map<String, Integer> firstAttempts = new HashMap<>();
         Set<String> done = new HashSet<>();
         script.atEachStartOfTheLast = () -> queueAt(2)
@@ -118,9 +116,7 @@ class ConsumersTest {
                             && firstAttempts.containsKey("poison")
                             && statsAcrossCrashes().dead() > 0);
             assertEquals(1, statsAcrossCrashes().dead());
-            if (level == 2) {
-                assertEquals(Set.of(1), Set.copyOf(firstAttempts.values()), "waiting costs no delivery");
-            }
+            assertEquals(Set.of(1), Set.copyOf(firstAttempts.values()), "waiting costs no delivery");
         });
     }
 
@@ -605,8 +601,7 @@ class ConsumersTest {
         script.steps = steps;
         Simulation.builder()
                 .nodes(nodes)
-                .nodeOptions(options ->
-                        (hasStoreOutside ? StoreFailOverTest.withAStoreOutside(options) : options).withLevel(level))
+                .nodeOptions(options -> hasStoreOutside ? StoreFailOverTest.withAStoreOutside(options) : options)
                 .faults(Faults.NONE)
                 .duration(Duration.ofSeconds(1))
                 .recovery(Duration.ofMinutes(10))

@@ -71,7 +71,7 @@ class CorrelatedFailuresTest {
             failure = List.of(Failure.values()).get(Math.floorMod(seed, KINDS));
             random = new Random(new SeededRandom(seed).nextLong());
             isUpgraded = random.nextInt(3) == 0;
-            int level = isUpgraded ? FeatureLevel.V6 : FeatureLevel.HIGHEST;
+            int level = isUpgraded ? FeatureLevel.LOWEST_SERVED : FeatureLevel.HIGHEST;
             nodes = new SimulatedNodes(
                     random.nextInt(4) == 0 ? 3 : 5,
                     seed,

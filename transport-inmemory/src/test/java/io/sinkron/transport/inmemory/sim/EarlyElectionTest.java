@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.CallOptions;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.NodeStatus;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.LockService;
 import io.sinkron.machine.raft.RaftOptions;
@@ -99,16 +98,12 @@ class EarlyElectionTest {
         assertBetween(Duration.ZERO, ELECTION_TIMEOUT.dividedBy(2), pauseAfterKill(callers));
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    void theVotersKeepTheirPromiseToALeaderThatReadsByLeaseAndAtLevelOne(boolean readsByLease) {
+    @Test
+    void theVotersKeepTheirPromiseToALeaderThatReadsByLease() {
         start(new SimulatedNodes(
                 Memory.REPLICATED,
-                options -> readsByLease
-                        ? with(
-                                options,
-                                options.raft().withReads(true, options.raft().maxPendingReads()))
-                        : options.withLevel(FeatureLevel.V1)));
+                options -> with(
+                        options, options.raft().withReads(true, options.raft().maxPendingReads()))));
         assertBetween(ELECTION_TIMEOUT.minus(HEARTBEAT), LONG, pauseAfterKill(List.of(follower)));
     }
 

@@ -76,10 +76,9 @@ class GrayFailuresTest {
         three.close();
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {FeatureLevel.V5, FeatureLevel.V6})
-    void aSlowLeaderHandsOverAndHoldersKeepTheirLocks(int level) {
-        start(Memory.REPLICATED, options -> options.withLevel(level));
+    @Test
+    void aSlowLeaderHandsOverAndHoldersKeepTheirLocks() {
+        start(Memory.REPLICATED, options -> options);
         int client = three.addClient();
         LockHandle held = three.call(client, () -> three.node(client).locks().lock("held", WAIT));
         slow(0, 250);
@@ -443,24 +442,6 @@ class GrayFailuresTest {
 
     @Test
     @Tag("slow")
-    void detoursBeginWhenTheLevelIsRaised() {
-        start(
-                Memory.REPLICATED,
-                options -> options.self().value().equals("n3") ? options.withLevel(FeatureLevel.V5) : options);
-        breakLink();
-        var status = three.node(1).queues().statusAsync(queueOf(2), CallOptions.DEFAULT);
-        three.until(status::isCompletedExceptionally);
-        assertEquals(List.of(), detours);
-        three.machine(2).crash(false);
-        three.machine(2).start(three.machine(2).options().withLevel(FeatureLevel.HIGHEST));
-        pass(4);
-        three.run(0, () -> cluster(0).upgrade());
-        pass(6);
-        work(1, 2);
-    }
-
-    @Test
-    @Tag("slow")
     void lateAndRepeatedDetoursChangeNoDataAndKeepNoMemberInTheView() {
         start(Memory.REPLICATED, SimulatedNodes::withExternalQueues);
         breakLink();
@@ -511,7 +492,7 @@ class GrayFailuresTest {
 
     private List<Integer> largeDetours() {
         return detours.stream()
-                .map(detour -> new MessageWire().encode(detour, FeatureLevel.V6).length)
+                .map(detour -> new MessageWire().encode(detour, FeatureLevel.HIGHEST).length)
                 .filter(bytes -> bytes > 1 << 20)
                 .toList();
     }

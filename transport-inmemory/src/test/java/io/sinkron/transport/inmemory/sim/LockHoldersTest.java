@@ -36,8 +36,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Every end of a hold reaches its holder, and every grant has a holder or is given back. In virtual time. */
 @SuppressWarnings({"LockNotBeforeTry", "FutureReturnValueIgnored"}) // the scripts abandon locks and calls on purpose
@@ -50,20 +48,15 @@ class LockHoldersTest {
     private final List<String> story = new ArrayList<>();
 
     /** Runs a script on a thread of the first node, once all nodes serve. */
-    private void play(int nodes, int level, Executable script) {
+    private void play(int nodes, Executable script) {
         Simulation.builder()
                 .nodes(nodes)
-                .nodeOptions(options -> options.withLevel(level))
                 .faults(Faults.NONE)
                 .duration(SECOND)
                 .recovery(Duration.ofHours(1))
                 .workload(() -> new Script(nodes, script))
                 .build()
                 .run();
-    }
-
-    private void play(int nodes, Executable script) {
-        play(nodes, 2, script);
     }
 
     private final class Script implements ApplicationWorkload {
@@ -217,11 +210,9 @@ class LockHoldersTest {
         });
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void aForcedReleaseReachesEveryKindOfHolderWithinASecond(int level) {
-        play(3, level, () -> {
-            assertEquals(level, node(0).cluster().status().level());
+    @Test
+    void aForcedReleaseReachesEveryKindOfHolderWithinASecond() {
+        play(3, () -> {
             LockHandle reader = locks(1).lock(LockRequest.shared("catalogue"));
             List<LockHandle> holders = List.of(
                     locks(1).lock("plain", SOON),
@@ -345,10 +336,9 @@ class LockHoldersTest {
         });
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {1, 2})
-    void aRequestWithAMinimumHoldIsNeverReentrant(int level) {
-        play(1, level, () -> {
+    @Test
+    void aRequestWithAMinimumHoldIsNeverReentrant() {
+        play(1, () -> {
             for (LockRequest job : List.of(JOB, JOB.owner("scheduler"))) {
                 LockHandle running = locks(0).lock(job.maxWait(SOON));
                 assertTrue(locks(0).tryLock(job).isEmpty());

@@ -14,7 +14,6 @@ import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cache.VersionMismatchException;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
 import java.util.List;
@@ -182,15 +181,6 @@ class OutdatedValuesTest {
         start(3, memory);
         killAllAndStart();
         assertFalse(warns());
-    }
-
-    @Test
-    void anEarlierLevelWarnsButDiscardsNothing() {
-        nodes = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(FeatureLevel.V6));
-        fill(0);
-        killAllAndStart();
-        assertTrue(warns());
-        assertEquals(12, present(1, "loaded"));
     }
 
     @Test

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Codec;
 import io.sinkron.cache.CoherentCache;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import java.time.Duration;
 import java.util.Optional;
@@ -16,18 +15,13 @@ class SharedWritesTest {
     private static final int CYCLES = 120;
 
     @Test
-    void atFeatureLevelOneEachCycleTakesAnEntry() {
-        assertEquals(CYCLES, entries(FeatureLevel.V1));
-    }
-
-    @Test
     void manyCyclesShareAnEntry() {
-        long entries = entries(FeatureLevel.V2);
+        long entries = entries();
         assertTrue(entries <= CYCLES / 4, entries + " entries");
     }
 
-    private static long entries(int level) {
-        try (SimulatedNodes three = new SimulatedNodes(Memory.REPLICATED, options -> options.withLevel(level))) {
+    private static long entries() {
+        try (SimulatedNodes three = new SimulatedNodes(Memory.REPLICATED)) {
             cycles(three, 0);
             long before = three.node(0).cluster().status().commitIndex();
             cycles(three, 1);

@@ -3,7 +3,6 @@ package io.sinkron.transport.inmemory.sim;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.cluster.Role;
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.node.NodeOptions;
 import io.sinkron.node.core.Node;
 import io.sinkron.transport.inmemory.sim.fault.FaultDraw;
@@ -239,8 +238,7 @@ final class SimulationRun {
 
     /** Returns whether a condition of liveness holds in time. The time begins anew after help that the manual asks for. */
     private boolean recovers(BooleanSupplier condition, long nanos) {
-        return cluster.runUntil(condition, nanos)
-                || ((introduceMovedLeader() || introduceStrandedMembers()) && cluster.runUntil(condition, nanos));
+        return cluster.runUntil(condition, nanos) || (introduceStrandedMembers() && cluster.runUntil(condition, nanos));
     }
 
     /**
@@ -261,28 +259,6 @@ final class SimulationRun {
                     && others.stream().allMatch(other -> world.network().haveLostEachOther(node.id(), other.id()))) {
                 others.forEach(other -> world.network().introduce(other.id(), node.id()));
                 wasNeeded = true;
-            }
-        }
-        return wasNeeded;
-    }
-
-    /**
-     * At feature level 1, a member that has moved is not told the address of a leader that has moved too. The operator
-     * must supply it (storage.md). Returns whether a member needed that.
-     */
-    private boolean introduceMovedLeader() {
-        boolean wasNeeded = false;
-        for (Node machine : machines()) {
-            NodeStatus leader = machine.status();
-            if (leader.role() != Role.LEADER || leader.level() != FeatureLevel.V1) {
-                continue;
-            }
-            for (SimulatedNode node : nodes) {
-                if (!node.id().equals(leader.self()) && world.network().haveLostEachOther(node.id(), leader.self())) {
-                    recorder.marks().reached("moved leader introduced at level 1");
-                    world.network().introduce(leader.self(), node.id());
-                    wasNeeded = true;
-                }
             }
         }
         return wasNeeded;
@@ -401,9 +377,8 @@ final class SimulationRun {
         List<NodeId> followers = shuffled.stream()
                 .flatMap(node -> node.machine().stream())
                 .map(Node::status)
-                .filter(status -> status.role() == Role.FOLLOWER
-                        && status.leader().isPresent()
-                        && status.level() >= FeatureLevel.V6)
+                .filter(status ->
+                        status.role() == Role.FOLLOWER && status.leader().isPresent())
                 .map(NodeStatus::self)
                 .toList();
         if (limping == 0 && followers.size() >= 2) {

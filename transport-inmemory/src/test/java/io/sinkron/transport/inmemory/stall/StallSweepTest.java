@@ -1,6 +1,5 @@
 package io.sinkron.transport.inmemory.stall;
 
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.transport.inmemory.stall.Race.Story;
 import io.sinkron.transport.inmemory.stall.Sweep.Place;
 import io.sinkron.transport.inmemory.stall.Sweep.Setup;
@@ -41,14 +40,14 @@ class StallSweepTest {
         });
     }
 
-    /** The two setups differ in everything. Level 3 has the calls that take more steps than at level 4. */
+    /** The two setups differ in everything. */
     @TestFactory
     @Tag("slow")
     Stream<DynamicNode> everyCallKeepsItsPromiseAfterAStallAtAnyStep() {
         return sweeps(
                 List.of(
-                        new Setup(Place.FOLLOWER, Stall.CALL_BRIEFLY, FeatureLevel.V3, false),
-                        new Setup(Place.CLIENT, Stall.PROCESS_BEYOND_ITS_SESSION, FeatureLevel.HIGHEST, true)),
+                        new Setup(Place.FOLLOWER, Stall.CALL_BRIEFLY, false),
+                        new Setup(Place.CLIENT, Stall.PROCESS_BEYOND_ITS_SESSION, true)),
                 Sweep::betweenSteps);
     }
 
@@ -56,13 +55,10 @@ class StallSweepTest {
     @Tag("long")
     Stream<DynamicNode> everyCallKeepsItsPromiseInEverySetup() {
         List<Setup> setups = new ArrayList<>();
-        boolean isExternal = false;
         for (Place place : Place.values()) {
-            isExternal = !isExternal;
             for (Stall stall : Stall.values()) {
-                isExternal = !isExternal;
-                setups.add(new Setup(place, stall, FeatureLevel.HIGHEST, isExternal));
-                setups.add(new Setup(place, stall, FeatureLevel.V3, !isExternal));
+                setups.add(new Setup(place, stall, false));
+                setups.add(new Setup(place, stall, true));
             }
         }
         return sweeps(setups, Sweep::betweenSteps);
@@ -73,8 +69,8 @@ class StallSweepTest {
     Stream<DynamicNode> everyCallKeepsItsPromiseAfterAStallInsideItsNode() {
         return sweeps(
                 List.of(
-                        new Setup(Place.FOLLOWER, Stall.PROCESS_BEYOND_ITS_LEASE, FeatureLevel.HIGHEST, true),
-                        new Setup(Place.LEADER, Stall.PROCESS_BEYOND_ITS_SESSION, FeatureLevel.HIGHEST, false)),
+                        new Setup(Place.FOLLOWER, Stall.PROCESS_BEYOND_ITS_LEASE, true),
+                        new Setup(Place.LEADER, Stall.PROCESS_BEYOND_ITS_SESSION, false)),
                 Sweep::insideNode);
     }
 }

@@ -61,7 +61,7 @@ final class Sweep implements AutoCloseable {
     }
 
     /** @param isExternal whether queues and the cache's memory are in the external store */
-    record Setup(Place place, Stall stall, int level, boolean isExternal) {}
+    record Setup(Place place, Stall stall, boolean isExternal) {}
 
     private final Setup setup;
     private final SimulatedNodes cluster;
@@ -83,8 +83,7 @@ final class Sweep implements AutoCloseable {
     }
 
     private NodeOptions options(NodeOptions usual) {
-        NodeOptions options =
-                usual.withLevel(setup.level()).withLimits(NodeLimits.DEFAULT.withStateBudgetBytes(64 << 20));
+        NodeOptions options = usual.withLimits(NodeLimits.DEFAULT.withStateBudgetBytes(64 << 20));
         return setup.isExternal() ? SimulatedNodes.withExternalQueues(options) : options;
     }
 

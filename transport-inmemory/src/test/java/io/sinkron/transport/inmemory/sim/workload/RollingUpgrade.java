@@ -6,7 +6,7 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * An operator who founds the cluster with the first feature level, and restarts it node by node with the present one.
+ * An operator who founds the cluster with the lowest feature level that is served, and restarts it node by node with the present one.
  * The leader raises the level soon after the last restart, while the other workloads go on.
  */
 public final class RollingUpgrade implements Workload {
@@ -30,7 +30,7 @@ public final class RollingUpgrade implements Workload {
     public void start(Environment newEnvironment) {
         environment = newEnvironment;
         nodes = environment.nodes().stream().map(environment::node).toList();
-        nodes.forEach(node -> node.reconfigure(node.options().withLevel(FeatureLevel.V1)));
+        nodes.forEach(node -> node.reconfigure(node.options().withLevel(FeatureLevel.LOWEST_SERVED)));
         later();
     }
 
