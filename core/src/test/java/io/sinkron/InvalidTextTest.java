@@ -82,7 +82,9 @@ class InvalidTextTest {
         calls.put("dropped queue", () -> node.queues().drop(text));
         calls.put("redrive's target", () -> node.queues().redrive("q", text, 1));
         calls.put("redriven id", () -> join(node.queues().redriveAsync("q", "r", List.of(text), CallOptions.DEFAULT)));
-        calls.put("dead letters", () -> queue.configure(new QueueSettings(30_000, 1, Optional.of(text), 0, 0)));
+        calls.put(
+                "dead letters",
+                () -> queue.configure(new QueueSettings(30_000, 1, Optional.of(text), 0, 0, 86_400_000, 0)));
         calls.put("header's name", () -> queue.send(message.header(text, "1").header("tag-red", "1")));
         calls.put("header's value", () -> queue.send(message.header("h", text)));
         calls.put("deduplication id", () -> queue.send(message.deduplicationId(text)));

@@ -17,7 +17,7 @@ import java.util.Optional;
  */
 public record HardState(long term, Optional<NodeId> votedFor, long identity, long cluster) {
     /** Before anything happened. */
-    public static final HardState INITIAL = new HardState(0, Optional.empty());
+    public static final HardState INITIAL = new HardState(0, Optional.empty(), 0, 0);
 
     /**
      * Rejects a missing part and a negative term.
@@ -33,26 +33,5 @@ public record HardState(long term, Optional<NodeId> votedFor, long identity, lon
         if (term < 0) {
             throw new IllegalArgumentException("term " + term + " is negative");
         }
-    }
-
-    /**
-     * Creates the state of a founding member's disk, which belongs to no cluster for certain yet.
-     *
-     * @param term the current term, 0 before the first election
-     * @param votedFor the node that got this node's vote in that term, if any
-     */
-    public HardState(long term, Optional<NodeId> votedFor) {
-        this(term, votedFor, 0);
-    }
-
-    /**
-     * Creates the state of a disk that belongs to no cluster for certain yet.
-     *
-     * @param term the current term, 0 before the first election
-     * @param votedFor the node that got this node's vote in that term, if any
-     * @param identity which server this disk is
-     */
-    public HardState(long term, Optional<NodeId> votedFor, long identity) {
-        this(term, votedFor, identity, 0);
     }
 }

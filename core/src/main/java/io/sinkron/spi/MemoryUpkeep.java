@@ -45,18 +45,4 @@ public record MemoryUpkeep(
     public MemoryUpkeep {
         spared = List.copyOf(spared);
     }
-
-    /**
-     * Creates a step in which the store forgets dead keys up to the horizon without waiting for their retention time.
-     *
-     * @param epoch the epoch of the active view
-     * @param horizon the version up to which dead keys are forgotten; 0 for none
-     * @param spared the keys to move to the end of the eviction order
-     * @param cache the name of the cache whose oldest entries are wanted
-     * @param onlyLoaded whether to report only entries that a loader produced
-     * @param limit how many entries are wanted
-     */
-    public MemoryUpkeep(long epoch, long horizon, List<Bytes> spared, String cache, boolean onlyLoaded, int limit) {
-        this(epoch, horizon, spared, cache, onlyLoaded, limit, false);
-    }
 }

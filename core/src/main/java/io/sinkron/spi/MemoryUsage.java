@@ -30,7 +30,8 @@ public record MemoryUsage(
         Waiting waiting)
         implements Answer {
     /** The usage of a store that doesn't track its size. Nothing is evicted from such a store. */
-    public static final MemoryUsage UNKNOWN = new MemoryUsage(List.of(), Dead.NONE, List.of(), 0, Long.MAX_VALUE);
+    public static final MemoryUsage UNKNOWN =
+            new MemoryUsage(List.of(), Dead.NONE, List.of(), 0, Long.MAX_VALUE, List.of(), Waiting.NONE);
 
     /**
      * Creates a usage report with immutable copies of the lists.
@@ -47,20 +48,6 @@ public record MemoryUsage(
         caches = List.copyOf(caches);
         oldest = List.copyOf(oldest);
         expired = List.copyOf(expired);
-    }
-
-    /**
-     * Creates the usage of a store that doesn't count expired entries separately, and that forgets deleted keys after a
-     * fixed time without waiting for a horizon.
-     *
-     * @param caches the caches that have entries or a descriptor
-     * @param dead the tombstones that a horizon would remove
-     * @param oldest the entries that were asked for, the oldest first
-     * @param usedBytes the size of everything in the store
-     * @param maxBytes the size at which the store refuses data; 0 if it has no such limit
-     */
-    public MemoryUsage(List<CacheUse> caches, Dead dead, List<Entry> oldest, long usedBytes, long maxBytes) {
-        this(caches, dead, oldest, usedBytes, maxBytes, List.of(), Waiting.NONE);
     }
 
     /**

@@ -141,18 +141,6 @@ public sealed interface QueueOp {
      */
     record Receive(int max, long visibilityMillis, String consumer, Bytes nonce, Kind kind) implements QueueOp {
         /**
-         * Creates a {@link Kind#PLAIN} receive.
-         *
-         * @param max 1 to 1 000
-         * @param visibilityMillis how long the deliveries stay invisible; 0 for the queue's own timeout
-         * @param consumer whose end returns the deliveries; empty for none
-         * @param nonce 16 random bytes
-         */
-        public Receive(int max, long visibilityMillis, String consumer, Bytes nonce) {
-            this(max, visibilityMillis, consumer, nonce, Kind.PLAIN);
-        }
-
-        /**
          * How a receive protects messages from one that crashes its consumers. A store that treats every kind as
          * {@link #PLAIN} loses nothing, but a crash then costs each message of the consumer a delivery.
          */
@@ -286,16 +274,6 @@ public sealed interface QueueOp {
          */
         public Peek {
             Objects.requireNonNull(after, "after");
-        }
-
-        /**
-         * Looks at the first page.
-         *
-         * @param state which messages to show
-         * @param limit the most messages, from 1
-         */
-        public Peek(MessageState state, int limit) {
-            this(state, Optional.empty(), limit);
         }
     }
 

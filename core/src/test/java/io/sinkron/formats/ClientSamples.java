@@ -44,7 +44,7 @@ public final class ClientSamples {
 
     private static Samples samples() {
         return new Samples()
-                .with(QueueSettings.class, new QueueSettings(30_001, 2, Optional.of("dead"), 3, 4, 5_000))
+                .with(QueueSettings.class, new QueueSettings(30_001, 2, Optional.of("dead"), 3, 4, 5_000, 0))
                 .with(
                         NewMessage.class,
                         new NewMessage(

@@ -204,7 +204,7 @@ class ClientQueuesTest {
         }
         QueueRequest request = areReceives
                 ? new QueueRequest.Dequeue(1, 30_000, 0, "")
-                : new QueueRequest.Operate(new QueueOp.Peek(MessageState.READY, 1));
+                : new QueueRequest.Operate(new QueueOp.Peek(MessageState.READY, Optional.empty(), 1));
         Pipe pipe = client.pipe();
         pipe.holdsAnswers = true;
         List<Long> calls = IntStream.range(0, 12)

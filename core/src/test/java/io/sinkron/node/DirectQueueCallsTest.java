@@ -145,7 +145,8 @@ class DirectQueueCallsTest {
     }
 
     private List<String> ready() {
-        Answer page = ask(leader, new QueueRequest.Operate(new QueueOp.Peek(MessageState.READY, 100)));
+        Answer page =
+                ask(leader, new QueueRequest.Operate(new QueueOp.Peek(MessageState.READY, Optional.empty(), 100)));
         return assertInstanceOf(QueueAnswer.Peeked.class, page).messages().stream()
                 .map(DirectQueueCallsTest::body)
                 .toList();

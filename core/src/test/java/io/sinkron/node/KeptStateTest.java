@@ -354,7 +354,7 @@ class KeptStateTest {
     void theBodiesInAnAnswerOfANodeThatIsDownAreFreedWhenTheLevelRises() {
         startAtLevelOne();
         fill("jobs");
-        QueueOp receive = new QueueOp.Receive(1_000, 0, "", Bytes.wrap(new byte[16]));
+        QueueOp receive = new QueueOp.Receive(1_000, 0, "", Bytes.wrap(new byte[16]), QueueOp.Receive.Kind.PLAIN);
         old.append(N3, new QueueCommand.Execute("jobs", 1, List.of(receive)));
         assertTrue(old.state().answers().bytes() > BUDGET / 2);
         raiseLevel();

@@ -24,7 +24,8 @@ import org.junit.jupiter.api.Test;
 /** Reads of queues in the replicated store: by index if they change nothing, otherwise through the log. */
 class ReplicatedQueuesTest {
     private static final long SECOND = 1_000_000_000L;
-    private static final QueueRequest PEEK = new QueueRequest.Operate(new QueueOp.Peek(MessageState.READY, 10));
+    private static final QueueRequest PEEK =
+            new QueueRequest.Operate(new QueueOp.Peek(MessageState.READY, Optional.empty(), 10));
     private static final Bytes NONCE = Bytes.utf8("nonce-of-16-byte");
 
     private final NodeGroup group = new NodeGroup(3, options -> options);

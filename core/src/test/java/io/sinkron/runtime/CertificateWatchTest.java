@@ -17,7 +17,7 @@ class CertificateWatchTest {
     private static final Instant END = Instant.parse("2030-06-30T12:00:00Z");
 
     private static Adapter store() {
-        return store(new CertificateExpiry("redis", true, "CN=ca", END));
+        return store(new CertificateExpiry("redis", true, "CN=ca", END, Instant.EPOCH));
     }
 
     private static Adapter store(CertificateExpiry certificate) {

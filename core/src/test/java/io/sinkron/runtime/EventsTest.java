@@ -51,7 +51,7 @@ class EventsTest {
     void everydayEventsAreNotKept() {
         events.publish(new NodeEvent.LockChanged("a", "s", "o", "granted"), 1);
         events.publish(new NodeEvent.SessionExpired("s", 1, "a"), 1);
-        events.publish(new NodeEvent.KeyChanged(Bytes.EMPTY, 1, CacheEvent.ChangeKind.CREATED), 1);
+        events.publish(new NodeEvent.KeyChanged(Bytes.EMPTY, 1, CacheEvent.ChangeKind.CREATED, false), 1);
         events.publish(new NodeEvent.LineInvalidated(Bytes.EMPTY), 1);
         assertEquals(List.of(), events.recent());
     }

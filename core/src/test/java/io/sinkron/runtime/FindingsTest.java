@@ -12,6 +12,7 @@ import io.sinkron.NodeId;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus.StateUse;
+import io.sinkron.cluster.StateContents;
 import io.sinkron.cluster.View;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.spi.Adapter;
@@ -49,7 +50,8 @@ class FindingsTest {
 
     @Test
     void aPastEventStaysFifteenMinutesAfterItsLastRepetition() {
-        NodeEvent forgotten = new NodeEvent.IdsForgotten(7, Duration.ofSeconds(30), new StateUse(1, 2, false, 0, 0, 0));
+        NodeEvent forgotten = new NodeEvent.IdsForgotten(
+                7, Duration.ofSeconds(30), new StateUse(1, 2, false, 0, 0, 0, StateContents.EMPTY, List.of()));
         findings.published(forgotten);
         findings.published(new NodeEvent.LineIncoherent(Bytes.utf8("k"), "two writers"));
         pass(14);

@@ -27,7 +27,7 @@ class FileModesTest {
     private static void run(Path directory) throws IOException {
         try (FileLogStore store = new FileLogStore(FileDisk.open(directory), FileLogOptions.ofSegmentBytes(8192), 1)) {
             store.recover();
-            store.append(new LogBatch(Optional.of(new HardState(3, Optional.empty())), 0, List.of()));
+            store.append(new LogBatch(Optional.of(new HardState(3, Optional.empty(), 0, 0)), 0, List.of()));
             store.sync();
         }
     }

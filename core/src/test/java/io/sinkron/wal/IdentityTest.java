@@ -42,7 +42,7 @@ class IdentityTest {
     }
 
     private static LogBatch identified(long term, String vote, long identity) {
-        HardState state = new HardState(term, Optional.ofNullable(vote).map(NodeId::of), identity);
+        HardState state = new HardState(term, Optional.ofNullable(vote).map(NodeId::of), identity, 0);
         return new LogBatch(Optional.of(state), 0, List.of());
     }
 
@@ -53,7 +53,7 @@ class IdentityTest {
             store.append(identified(3, "n2", identity));
             store.sync();
         });
-        HardState expected = new HardState(3, Optional.of(NodeId.of("n2")), identity);
+        HardState expected = new HardState(3, Optional.of(NodeId.of("n2")), identity, 0);
         assertEquals(expected, log.reopened().hardState());
         assertEquals(expected, log.reopened().hardState());
     }

@@ -43,7 +43,7 @@ class OwnerTest {
             first.recover();
             assertEquals(5_001, first.outnumber(5_000));
             assertEquals(5_002, first.outnumber(40));
-            first.append(new LogBatch(Optional.of(new HardState(3, Optional.empty())), 0, List.of()));
+            first.append(new LogBatch(Optional.of(new HardState(3, Optional.empty(), 0, 0)), 0, List.of()));
             first.sync();
         }
         try (LogStore next = store("node 'n1'")) {

@@ -78,8 +78,8 @@ class GoldenWireTest {
     private final Samples samples = new Samples()
             .with(
                     QueueSettings.class,
-                    new QueueSettings(30_001, 2, Optional.of("dead"), 3, 4),
-                    new QueueSettings(30_001, 2, Optional.empty(), 3, 4, 5_000),
+                    new QueueSettings(30_001, 2, Optional.of("dead"), 3, 4, 86_400_000, 0),
+                    new QueueSettings(30_001, 2, Optional.empty(), 3, 4, 5_000, 0),
                     new QueueSettings(30_001, 2, Optional.empty(), 3, 4, 5_000, 6))
             .with(QueueAnswer.QueueFull.class, new QueueAnswer.QueueFull(1), new QueueAnswer.QueueFull(0, 2))
             .with(Refusal.StateFull.class, new Refusal.StateFull(1))

@@ -169,7 +169,8 @@ class QueueWireProperties {
         assertTrue(tables.writeImage());
         restored.loaded();
         assertEquals(tables.snapshot(), restored.snapshot());
-        List<QueueOp> ops = List.of(new QueueOp.Sweep(100), new QueueOp.Receive(9, 0, "", Bytes.utf8("nonce")));
+        List<QueueOp> ops = List.of(
+                new QueueOp.Sweep(100), new QueueOp.Receive(9, 0, "", Bytes.utf8("nonce"), QueueOp.Receive.Kind.PLAIN));
         assertEquals(tables.execute("b", 3, ops, 9_000_000), restored.execute("b", 3, ops, 9_000_000));
         assertEquals(tables.names(), restored.names());
     }

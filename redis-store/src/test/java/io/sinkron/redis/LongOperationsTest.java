@@ -79,8 +79,9 @@ class LongOperationsTest {
             Map<String, QueueOp> operations = new LinkedHashMap<>();
             operations.put("enqueue", enqueue(0, 1_000));
             operations.put("more", enqueue(1_000, 1_000));
-            operations.put("receive", new QueueOp.Receive(1_000, 0, "c", StoreCalls.nonce()));
-            operations.put("peek", new QueueOp.Peek(MessageState.READY, 1_000));
+            operations.put(
+                    "receive", new QueueOp.Receive(1_000, 0, "c", StoreCalls.nonce(), QueueOp.Receive.Kind.PLAIN));
+            operations.put("peek", new QueueOp.Peek(MessageState.READY, Optional.empty(), 1_000));
             operations.put("a consumer's end", new QueueOp.ReturnConsumer("c"));
             operations.put("redrive", new QueueOp.Redrive("other", 0));
             operations.put("moves", new QueueOp.TakeMoves("", 1_000));
@@ -187,7 +188,7 @@ class LongOperationsTest {
             for (int size : List.of(300, 100, 100, 100)) {
                 List<NewMessage> messages = Collections.nCopies(size, NewMessage.of(Bytes.EMPTY));
                 run(store, QUEUE, new QueueOp.Enqueue(messages, Optional.empty(), StoreCalls.nonce()));
-                QueueOp receive = new QueueOp.Receive(1_000, 0, "", StoreCalls.nonce());
+                QueueOp receive = new QueueOp.Receive(1_000, 0, "", StoreCalls.nonce(), QueueOp.Receive.Kind.PLAIN);
                 QueueAnswer.Received received = (QueueAnswer.Received)
                         await(store.execute(QUEUE, EPOCH, List.of(receive))).get(0);
                 run(
@@ -229,7 +230,7 @@ class LongOperationsTest {
                         RedisStores.Parts.real().withBudget(60));
                 RedisStores successor = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {
             List<QueueOp> operations = List.of(
-                    new QueueOp.Receive(messages, 0, "c", StoreCalls.nonce()),
+                    new QueueOp.Receive(messages, 0, "c", StoreCalls.nonce(), QueueOp.Receive.Kind.PLAIN),
                     new QueueOp.ReturnConsumer("held"),
                     new QueueOp.Redrive("other", 0),
                     new QueueOp.Purge());
@@ -239,7 +240,10 @@ class LongOperationsTest {
                 for (int at = 1; isCut; at++) {
                     String queue = "q" + cuts++;
                     untilDone(stores.queueStore(), queue, new QueueOp.Claim(), enqueue(0, messages));
-                    untilDone(stores.queueStore(), queue, new QueueOp.Receive(6, 0, "held", StoreCalls.nonce()));
+                    untilDone(
+                            stores.queueStore(),
+                            queue,
+                            new QueueOp.Receive(6, 0, "held", StoreCalls.nonce(), QueueOp.Receive.Kind.PLAIN));
                     proxy.cutAtScript(at, at % 2 == 0);
                     try {
                         await(stores.queueStore().execute(queue, EPOCH, List.of(operation)));
@@ -315,8 +319,8 @@ class LongOperationsTest {
                 EPOCH + 1,
                 List.of(
                         new QueueOp.Claim(),
-                        new QueueOp.Peek(MessageState.READY, 1_000),
-                        new QueueOp.Peek(MessageState.IN_FLIGHT, 1_000),
+                        new QueueOp.Peek(MessageState.READY, Optional.empty(), 1_000),
+                        new QueueOp.Peek(MessageState.IN_FLIGHT, Optional.empty(), 1_000),
                         new QueueOp.TakeMoves("", 1_000),
                         new QueueOp.Stats())));
         List<String> ids = new ArrayList<>();

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Redis keeps a value for its life, however far the cluster's time is from Redis's clock. */
 class MemoryClockTest {
     private static final long LIFE_MILLIS = Duration.ofHours(8).toMillis();
-    private static final MemoryUpkeep SURVEY = new MemoryUpkeep(1, 0, List.of(), "", false, 0);
+    private static final MemoryUpkeep SURVEY = new MemoryUpkeep(1, 0, List.of(), "", false, 0, false);
 
     @ParameterizedTest
     @ValueSource(ints = {-400, 400})
@@ -63,7 +63,7 @@ class MemoryClockTest {
             await(memory.execute(read, clusterMillis));
             await(memory.upkeep(SURVEY));
             await(memory.execute(List.of(new MemoryOp.PutIfNewer(key, 1, evicted)), clusterMillis));
-            await(memory.upkeep(new MemoryUpkeep(1, 7, List.of(), "", false, 0)));
+            await(memory.upkeep(new MemoryUpkeep(1, 7, List.of(), "", false, 0, false)));
             assertEquals(
                     List.of(new MemoryAnswer.Fetched(MemoryValue.absent(7, 7, clusterMillis))),
                     await(memory.execute(read, clusterMillis)));

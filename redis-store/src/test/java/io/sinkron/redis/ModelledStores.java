@@ -237,7 +237,7 @@ final class ModelledStores implements AutoCloseable {
 
     /** Does a step of the upkeep with an index that is out of date. It may name too few entries, but no wrong one. */
     void upkeepWithStaleIndex() throws Exception {
-        MemoryUpkeep step = new MemoryUpkeep(EPOCH, version, List.of(), CACHE, true, KEYS.size());
+        MemoryUpkeep step = new MemoryUpkeep(EPOCH, version, List.of(), CACHE, true, KEYS.size(), false);
         table.apply(new MemoryTable.ForgetDead(EPOCH, version));
         Set<String> loaded = names(table.survey(step, 0, 0).oldest());
         Set<String> named = names(await(memory.upkeep(step)).oldest());
@@ -316,7 +316,7 @@ final class ModelledStores implements AutoCloseable {
         execute(new QueueOp.Sweep(1_000));
         execute(new QueueOp.Stats());
         for (MessageState state : List.of(MessageState.READY, MessageState.DELAYED, MessageState.IN_FLIGHT)) {
-            execute(new QueueOp.Peek(state, 1_000));
+            execute(new QueueOp.Peek(state, Optional.empty(), 1_000));
         }
         assertEquals(before, refused, "Redis still refuses calls");
     }

@@ -202,7 +202,9 @@ final class RandomOperations {
                 random.nextInt(4),
                 random.nextBoolean() ? Optional.of("graveyard") : Optional.empty(),
                 random.nextBoolean() ? 0 : 3 + random.nextInt(6),
-                random.nextInt(3) == 0 ? 1 + random.nextLong(5_000) : 0));
+                random.nextInt(3) == 0 ? 1 + random.nextLong(5_000) : 0,
+                86_400_000,
+                0));
     }
 
     private QueueOp enqueue(SplittableRandom random) {

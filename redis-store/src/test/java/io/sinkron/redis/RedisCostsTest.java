@@ -44,7 +44,8 @@ class RedisCostsTest {
     private static final int BATCH = 1_000;
     private static final int REPEATS = 10;
     private static final String QUEUE = "q";
-    private static final QueueSettings SETTINGS = new QueueSettings(30_000, 16, Optional.of("dead"), 0, 0);
+    private static final QueueSettings SETTINGS =
+            new QueueSettings(30_000, 16, Optional.of("dead"), 0, 0, 86_400_000, 0);
     private static final Duration PATIENCE = Duration.ofMinutes(5);
 
     private final Meter meter = new Meter();
@@ -164,7 +165,7 @@ class RedisCostsTest {
                 2 * REPEATS,
                 () -> sent.add(run(new QueueOp.Enqueue(messages, Optional.empty(), nonce()))));
         measure("receive of 128 plain ones, and a sweep", REPEATS, () -> {
-            run(new QueueOp.Receive(128, 0, "consumer", nonce()));
+            run(new QueueOp.Receive(128, 0, "consumer", nonce(), QueueOp.Receive.Kind.PLAIN));
             run(new QueueOp.Sweep(1));
         });
         String last = ((QueueAnswer.Enqueued) sent.get(sent.size() - 1))
@@ -182,15 +183,17 @@ class RedisCostsTest {
         List<NewMessage> messages = Collections.nCopies(count, NewMessage.of(Bytes.wrap(new byte[bytes])));
         measure("cycle of up to 128, out of" + what, REPEATS, () -> {
             run(new QueueOp.Enqueue(messages.subList(0, Math.min(128, count)), Optional.empty(), nonce()));
-            run(new QueueOp.Ack(receipts((QueueAnswer.Received) run(new QueueOp.Receive(128, 0, "", nonce())))));
+            run(new QueueOp.Ack(receipts(
+                    (QueueAnswer.Received) run(new QueueOp.Receive(128, 0, "", nonce(), QueueOp.Receive.Kind.PLAIN)))));
         });
         measure("enqueue of" + what, 2 * REPEATS, () -> run(new QueueOp.Enqueue(messages, Optional.empty(), nonce())));
         List<QueueAnswer.Received> received = new ArrayList<>();
         measure(
                 "receive of" + what,
                 REPEATS,
-                () -> received.add((QueueAnswer.Received) run(new QueueOp.Receive(count, 0, "", nonce()))));
-        measure("peek at" + what, REPEATS, () -> run(new QueueOp.Peek(MessageState.READY, count)));
+                () -> received.add((QueueAnswer.Received)
+                        run(new QueueOp.Receive(count, 0, "", nonce(), QueueOp.Receive.Kind.PLAIN))));
+        measure("peek at" + what, REPEATS, () -> run(new QueueOp.Peek(MessageState.READY, Optional.empty(), count)));
         measure("ack of" + what, REPEATS / 2, () -> run(new QueueOp.Ack(receipts(received.remove(0)))));
         measure("death of" + what, REPEATS / 2, () -> run(new QueueOp.Nack(receipts(received.remove(0)), 0, true, "")));
         measure("look at moves of" + what, REPEATS, () -> run(new QueueOp.TakeMoves("", count)));
@@ -202,14 +205,23 @@ class RedisCostsTest {
     private void look() throws Exception {
         measure("stats", REPEATS, () -> run(new QueueOp.Stats()));
         measure("list", REPEATS, () -> store.list("", 10).toCompletableFuture().get(10, TimeUnit.SECONDS));
-        measure("peek at 1 000 ready", REPEATS, () -> run(new QueueOp.Peek(MessageState.READY, BATCH)));
-        measure("peek at 1 000 delayed", REPEATS, () -> run(new QueueOp.Peek(MessageState.DELAYED, BATCH)));
+        measure(
+                "peek at 1 000 ready",
+                REPEATS,
+                () -> run(new QueueOp.Peek(MessageState.READY, Optional.empty(), BATCH)));
+        measure(
+                "peek at 1 000 delayed",
+                REPEATS,
+                () -> run(new QueueOp.Peek(MessageState.DELAYED, Optional.empty(), BATCH)));
     }
 
     private void deliver() throws Exception {
         List<QueueAnswer.Received> received = new ArrayList<>();
         measure("receive of 1 000", SIZE / BATCH / 4, () -> received.add(receive("")));
-        measure("peek at 1 000 in flight", REPEATS, () -> run(new QueueOp.Peek(MessageState.IN_FLIGHT, BATCH)));
+        measure(
+                "peek at 1 000 in flight",
+                REPEATS,
+                () -> run(new QueueOp.Peek(MessageState.IN_FLIGHT, Optional.empty(), BATCH)));
         measure("extend 1 000", REPEATS, () -> run(new QueueOp.Extend(receipts(received.get(0)), 60_000)));
         measure("ack of 1 000", REPEATS, () -> run(new QueueOp.Ack(receipts(received.remove(0)))));
         measure("nack of 1 000", REPEATS, () -> run(new QueueOp.Nack(receipts(received.remove(0)), 0, false, "")));
@@ -274,7 +286,7 @@ class RedisCostsTest {
     }
 
     private QueueAnswer.Received receive(String consumer) throws Exception {
-        return (QueueAnswer.Received) run(new QueueOp.Receive(BATCH, 0, consumer, nonce()));
+        return (QueueAnswer.Received) run(new QueueOp.Receive(BATCH, 0, consumer, nonce(), QueueOp.Receive.Kind.PLAIN));
     }
 
     private static List<String> receipts(QueueAnswer.Received received) {

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class RedisEvictionTest {
     private static final String PAGE = "x".repeat(20_000);
-    private static final MemoryUpkeep SURVEY = new MemoryUpkeep(1, 0, List.of(), "", false, 0);
+    private static final MemoryUpkeep SURVEY = new MemoryUpkeep(1, 0, List.of(), "", false, 0, false);
 
     private RedisProcess redis;
     private RedisStores stores;
@@ -178,7 +178,7 @@ class RedisEvictionTest {
                 return method.invoke(memory, arguments);
             }
             MemoryUpkeep step = (MemoryUpkeep) arguments[0];
-            return memory.upkeep(new MemoryUpkeep(step.epoch(), 0, List.of(), "kept", false, step.limit()))
+            return memory.upkeep(new MemoryUpkeep(step.epoch(), 0, List.of(), "kept", false, step.limit(), false))
                     .thenCombine(
                             memory.upkeep(new MemoryUpkeep(
                                     step.epoch(),
@@ -195,7 +195,9 @@ class RedisEvictionTest {
                                             .limit(step.limit())
                                             .toList(),
                                     usage.usedBytes(),
-                                    usage.maxBytes()));
+                                    usage.maxBytes(),
+                                    List.of(),
+                                    MemoryUsage.Waiting.NONE));
         };
         return (MemoryStore)
                 Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {MemoryStore.class}, handler);
@@ -245,7 +247,7 @@ class RedisEvictionTest {
                     key("a", i), 1, new MemoryValue(1, false, Bytes.utf8("\0v"), i == 0 ? 0 : 1, List.of())));
         }
         RedisStatesTest.endAll(redis);
-        MemoryUpkeep oldest = new MemoryUpkeep(1, 0, List.of(), "a", false, 1);
+        MemoryUpkeep oldest = new MemoryUpkeep(1, 0, List.of(), "a", false, 1, false);
         assertEquals(List.of(), upkeep(oldest).oldest());
         MemoryUsage current = upkeep(oldest);
         assertEquals(1, current.caches().get(0).entries());
@@ -291,7 +293,13 @@ class RedisEvictionTest {
             }
             long horizon = random.nextInt(10) == 0 ? (long) step - random.nextInt(10) : 0;
             MemoryUpkeep upkeep = new MemoryUpkeep(
-                    1, horizon, random.nextInt(4) == 0 ? List.of(key) : List.of(), cache, random.nextBoolean(), 5);
+                    1,
+                    horizon,
+                    random.nextInt(4) == 0 ? List.of(key) : List.of(),
+                    cache,
+                    random.nextBoolean(),
+                    5,
+                    false);
             if (horizon > 0) {
                 table.apply(new MemoryTable.ForgetDead(1, horizon));
             }

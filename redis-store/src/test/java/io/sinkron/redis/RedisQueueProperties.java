@@ -116,7 +116,8 @@ class RedisQueueProperties {
             redis.queueStore().featureLevel(level);
             CLOCK.advance(10);
             QueueOp next = ofGroups(new SplittableRandom(numbers.get(i)), 1 + numbers.size() % 3, level, receipts);
-            List<QueueOp> operations = List.of(new QueueOp.Claim(), next, new QueueOp.Peek(MessageState.READY, 1_000));
+            List<QueueOp> operations =
+                    List.of(new QueueOp.Claim(), next, new QueueOp.Peek(MessageState.READY, Optional.empty(), 1_000));
             if (both(redis, reference, queue, epoch, operations).get(1) instanceof QueueAnswer.Received received
                     && !received.deliveries().isEmpty()) {
                 receipts = List.of(received.deliveries().get(0).receipt());
@@ -138,7 +139,7 @@ class RedisQueueProperties {
         return switch (random.nextInt(6)) {
             case 0 -> new QueueOp.Enqueue(messages.limit(6).toList(), Optional.empty(), nonce);
             case 1, 2 -> new QueueOp.Enqueue(messages.limit(1).toList(), Optional.empty(), nonce, kind);
-            case 3 -> new QueueOp.Receive(1, 200, "", nonce);
+            case 3 -> new QueueOp.Receive(1, 200, "", nonce, QueueOp.Receive.Kind.PLAIN);
             case 4 -> new QueueOp.Nack(receipts, 50L * random.nextInt(2), false, "", random.nextBoolean());
             default -> new QueueOp.Redrive("other", 1 + random.nextInt(12));
         };
@@ -181,9 +182,9 @@ class RedisQueueProperties {
     private static List<QueueOp> last(int limit) {
         return List.of(
                 new QueueOp.Stats(),
-                new QueueOp.Peek(MessageState.READY, limit),
-                new QueueOp.Peek(MessageState.DELAYED, limit),
-                new QueueOp.Peek(MessageState.IN_FLIGHT, limit),
+                new QueueOp.Peek(MessageState.READY, Optional.empty(), limit),
+                new QueueOp.Peek(MessageState.DELAYED, Optional.empty(), limit),
+                new QueueOp.Peek(MessageState.IN_FLIGHT, Optional.empty(), limit),
                 new QueueOp.TakeMoves("", limit),
                 new QueueOp.TakeMoves("ä", limit),
                 new QueueOp.TakeMoves("elsewhere", limit),

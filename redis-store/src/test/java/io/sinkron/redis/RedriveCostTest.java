@@ -37,7 +37,7 @@ class RedriveCostTest {
             QueueOp send = new QueueOp.Enqueue(all, Optional.empty(), Bytes.utf8("0123456789abcdef"));
             await(store.execute("q", 1, List.of(new QueueOp.Claim(), send)));
             // The next call completes the indexes of a large send.
-            await(store.execute("q", 1, List.of(new QueueOp.Peek(MessageState.READY, 1))));
+            await(store.execute("q", 1, List.of(new QueueOp.Peek(MessageState.READY, Optional.empty(), 1))));
             redis.command("CONFIG", "RESETSTAT");
 
             QueueAnswer moved = await(store.execute("q", 1, List.of(new QueueOp.Redrive("target", 0))))

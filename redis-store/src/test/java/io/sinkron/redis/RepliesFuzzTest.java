@@ -30,7 +30,7 @@ class RepliesFuzzTest {
     @Test
     void replies() throws Exception {
         List<Object> operations = new Samples()
-                .with(QueueSettings.class, new QueueSettings(30_000, 2, Optional.of("dead"), 3, 4))
+                .with(QueueSettings.class, new QueueSettings(30_000, 2, Optional.of("dead"), 3, 4, 86_400_000, 0))
                 .with(NewMessage.class, NewMessage.of(Bytes.utf8("body")))
                 .of(QueueOp.class);
         List<Object> replies = List.of(

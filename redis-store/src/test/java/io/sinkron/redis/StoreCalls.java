@@ -49,7 +49,7 @@ final class StoreCalls {
     }
 
     static QueueOp receive(int max) {
-        return new QueueOp.Receive(max, 0, "", nonce());
+        return new QueueOp.Receive(max, 0, "", nonce(), QueueOp.Receive.Kind.PLAIN);
     }
 
     static <T> T await(CompletionStage<T> stage) throws Exception {

@@ -68,15 +68,11 @@ final class JobControls implements JobAdministration {
 
     private CompletableFuture<JobStatus> control(String name, JobAction action, CallOptions options) {
         return Calls.checked(() -> {
+            Arguments.name("name", name);
+            LockCommand command =
+                    new LockCommand.ControlJob(name, action, calls.platform().wallMillis());
             Operation<JobStatus> control = calls.begin(options);
-            // Read the job first. The read is refused if the member or the cluster's feature level is too old for job
-            // records, and the command must not be sent in that case.
-            control.send(read(name), found -> {
-                Refusals.expect(found, LockAnswer.JobView.class);
-                LockCommand command = new LockCommand.ControlJob(
-                        name, action, calls.platform().wallMillis());
-                control.endWith(Request.replicate(command), answer -> statusIn(answer, name));
-            });
+            control.endWith(Request.replicate(command), answer -> statusIn(answer, name));
             return calls.multiStepWrites().add(control).future();
         });
     }

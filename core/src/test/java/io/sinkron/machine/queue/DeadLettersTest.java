@@ -28,7 +28,7 @@ class DeadLettersTest extends BrokerScenario {
 
     private void configure(String queue, int maxDeliveries, String deadLetter, long maxLength) {
         QueueSettings settings =
-                new QueueSettings(30_000, maxDeliveries, Optional.ofNullable(deadLetter), maxLength, 0);
+                new QueueSettings(30_000, maxDeliveries, Optional.ofNullable(deadLetter), maxLength, 0, 86_400_000, 0);
         assertInstanceOf(
                 QueueAnswer.Configured.class, cluster.await(other, queue, operate(new QueueOp.Configure(settings))));
     }
@@ -68,7 +68,7 @@ class DeadLettersTest extends BrokerScenario {
         assertEquals(50, failAll("jobs"));
         assertEquals(List.of(10L, 0L, 0L), counts("dlq"));
         assertEquals(List.of(0L, 40L, 40L), counts("jobs"));
-        QueueOp peek = new QueueOp.Peek(MessageState.DELAYED, 100);
+        QueueOp peek = new QueueOp.Peek(MessageState.DELAYED, Optional.empty(), 100);
         List<Delivery> waiting = assertInstanceOf(QueueAnswer.Peeked.class, cluster.await(other, "jobs", operate(peek)))
                 .messages();
         assertEquals("jobs10", waiting.get(0).body().asUtf8());
@@ -326,7 +326,7 @@ class DeadLettersTest extends BrokerScenario {
     void aFailingMessageStopsMovingInACircleThatConcurrentChangesCreated() {
         cluster.faults = new BrokerCluster.Faults(0.1, 0.1, 0.05, 0.05, 30);
         for (String[] link : new String[][] {{"a", "b"}, {"b", "c"}, {"c", "a"}}) {
-            QueueSettings settings = new QueueSettings(30_000, 2, Optional.of(link[1]), 0, 0);
+            QueueSettings settings = new QueueSettings(30_000, 2, Optional.of(link[1]), 0, 0, 86_400_000, 0);
             cluster.call(owner, link[0], operate(new QueueOp.Configure(settings)), 60_000);
         }
         cluster.call(other, "a", enqueue("job"), 60_000);
@@ -351,7 +351,7 @@ class DeadLettersTest extends BrokerScenario {
 
     @Test
     void aQueueCannotBeItsOwnDeadLetterQueue() {
-        QueueOp configure = new QueueOp.Configure(new QueueSettings(30_000, 1, Optional.of("q"), 0, 0));
+        QueueOp configure = new QueueOp.Configure(new QueueSettings(30_000, 1, Optional.of("q"), 0, 0, 86_400_000, 0));
         assertEquals(
                 "deadLetterQueue",
                 assertInstanceOf(Refusal.BadRequest.class, cluster.await(other, "q", operate(configure)))

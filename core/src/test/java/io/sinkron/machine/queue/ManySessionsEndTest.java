@@ -45,7 +45,7 @@ class ManySessionsEndTest {
     }
 
     private static QueueOp receive(String session) {
-        return new QueueOp.Receive(1, 60_000, session, NONCE);
+        return new QueueOp.Receive(1, 60_000, session, NONCE, QueueOp.Receive.Kind.PLAIN);
     }
 
     private void takeOver(QueueTables replica) {

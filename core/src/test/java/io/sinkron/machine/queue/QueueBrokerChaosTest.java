@@ -72,7 +72,7 @@ class QueueBrokerChaosTest {
             cluster.installEverywhere(cluster.viewOf(1, NODES));
             cluster.hosts.values().forEach(host -> host.lease(true));
             for (String queue : QUEUES) {
-                QueueSettings settings = new QueueSettings(1_000, 5, Optional.of("graveyard"), 0, 0);
+                QueueSettings settings = new QueueSettings(1_000, 5, Optional.of("graveyard"), 0, 0, 86_400_000, 0);
                 cluster.await(cluster.host("n1"), queue, new QueueRequest.Operate(new QueueOp.Configure(settings)));
             }
         }

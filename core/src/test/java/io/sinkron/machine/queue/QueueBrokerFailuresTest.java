@@ -26,7 +26,9 @@ class QueueBrokerFailuresTest extends BrokerScenario {
     @Test
     void aNackIsAnsweredWhenTheDeadLetterHasArrived() {
         cluster.await(
-                owner, "q", operate(new QueueOp.Configure(new QueueSettings(30_000, 1, Optional.of("dlq"), 0, 0))));
+                owner,
+                "q",
+                operate(new QueueOp.Configure(new QueueSettings(30_000, 1, Optional.of("dlq"), 0, 0, 86_400_000, 0))));
         cluster.await(owner, "q", enqueue("a"));
         QueueAnswer.Delivery delivery =
                 deliveries(cluster.await(other, "q", dequeue(1, 0))).get(0);
@@ -43,7 +45,9 @@ class QueueBrokerFailuresTest extends BrokerScenario {
     @Test
     void aDeadLetterArrivesOnceAlthoughTheStoreFailsAllTheTime() {
         cluster.await(
-                owner, "q", operate(new QueueOp.Configure(new QueueSettings(30_000, 1, Optional.of("dlq"), 0, 0))));
+                owner,
+                "q",
+                operate(new QueueOp.Configure(new QueueSettings(30_000, 1, Optional.of("dlq"), 0, 0, 86_400_000, 0))));
         cluster.await(owner, "q", enqueue("a", "b", "c"));
         List<QueueAnswer.Delivery> all = deliveries(cluster.await(other, "q", dequeue(3, 0)));
         cluster.faults = new BrokerCluster.Faults(0.2, 0.2, 0.2, 0.3, 10);
@@ -57,10 +61,14 @@ class QueueBrokerFailuresTest extends BrokerScenario {
     @Test
     void aFullDeadLetterQueueGetsItsMessagesOnceItHasRoom() {
         cluster.await(
-                owner, "dlq", operate(new QueueOp.Configure(new QueueSettings(30_000, 1, Optional.empty(), 1, 0))));
+                owner,
+                "dlq",
+                operate(new QueueOp.Configure(new QueueSettings(30_000, 1, Optional.empty(), 1, 0, 86_400_000, 0))));
         cluster.await(owner, "dlq", enqueue("in the way"));
         cluster.await(
-                owner, "q", operate(new QueueOp.Configure(new QueueSettings(30_000, 1, Optional.of("dlq"), 0, 0))));
+                owner,
+                "q",
+                operate(new QueueOp.Configure(new QueueSettings(30_000, 1, Optional.of("dlq"), 0, 0, 86_400_000, 0))));
         cluster.await(owner, "q", enqueue("a"));
         cluster.await(
                 owner,
@@ -345,7 +353,9 @@ class QueueBrokerFailuresTest extends BrokerScenario {
     @Test
     void aNewOwnerChecksIdleQueues() {
         cluster.await(
-                owner, "q", operate(new QueueOp.Configure(new QueueSettings(1_000, 1, Optional.of("dlq"), 0, 0))));
+                owner,
+                "q",
+                operate(new QueueOp.Configure(new QueueSettings(1_000, 1, Optional.of("dlq"), 0, 0, 86_400_000, 0))));
         cluster.await(owner, "q", enqueue("a"));
         cluster.await(owner, "q", dequeue(1, 0));
         cluster.crash(owner);

@@ -368,7 +368,10 @@ class QueueBrokerScenariosTest extends BrokerScenario {
 
     @Test
     void aSessionThatEndsWhileAMessageComesReturnsIt() {
-        cluster.await(owner, "q", operate(new QueueOp.Configure(new QueueSettings(30_000, 0, Optional.empty(), 0, 0))));
+        cluster.await(
+                owner,
+                "q",
+                operate(new QueueOp.Configure(new QueueSettings(30_000, 0, Optional.empty(), 0, 0, 86_400_000, 0))));
         cluster.await(owner, "q", enqueue("a"));
         for (int endsAfter = 0; endsAfter < 80; endsAfter++) {
             cluster.faults = new BrokerCluster.Faults(0, 0, 0, 0, 20);
@@ -385,7 +388,10 @@ class QueueBrokerScenariosTest extends BrokerScenario {
 
     @Test
     void messagesReceivedForADepartedConsumerAreReturnedUncounted() {
-        cluster.await(owner, "q", operate(new QueueOp.Configure(new QueueSettings(30_000, 1, Optional.empty(), 0, 0))));
+        cluster.await(
+                owner,
+                "q",
+                operate(new QueueOp.Configure(new QueueSettings(30_000, 1, Optional.empty(), 0, 0, 86_400_000, 0))));
         cluster.await(owner, "q", enqueue("a"));
         for (int leavesAfter = 0; leavesAfter < 80; leavesAfter++) {
             Host host = leavesAfter % 2 == 0 ? owner : other;

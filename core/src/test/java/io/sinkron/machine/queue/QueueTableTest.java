@@ -47,7 +47,9 @@ class QueueTableTest {
     }
 
     private QueueAnswer.Received receive(int max, long now) {
-        return assertInstanceOf(QueueAnswer.Received.class, run(new QueueOp.Receive(max, 0, "", NONCE), now));
+        return assertInstanceOf(
+                QueueAnswer.Received.class,
+                run(new QueueOp.Receive(max, 0, "", NONCE, QueueOp.Receive.Kind.PLAIN), now));
     }
 
     private void enqueue(int count, long delayMillis, long ttlMillis, long now) {

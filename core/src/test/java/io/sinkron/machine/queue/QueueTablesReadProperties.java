@@ -28,9 +28,9 @@ import net.jqwik.api.Tuple;
 class QueueTablesReadProperties {
     private static final List<QueueOp> READS = List.of(
             new QueueOp.Sweep(256),
-            new QueueOp.Peek(MessageState.READY, 5),
-            new QueueOp.Peek(MessageState.DELAYED, 5),
-            new QueueOp.Peek(MessageState.IN_FLIGHT, 5),
+            new QueueOp.Peek(MessageState.READY, Optional.empty(), 5),
+            new QueueOp.Peek(MessageState.DELAYED, Optional.empty(), 5),
+            new QueueOp.Peek(MessageState.IN_FLIGHT, Optional.empty(), 5),
             new QueueOp.Stats(),
             new QueueOp.TakeMoves("", 3));
     private static final List<QueueOp> LOOKS = READS.subList(1, READS.size());
@@ -134,7 +134,7 @@ class QueueTablesReadProperties {
                 new QueueOp.Claim(),
                 new QueueOp.Enqueue(List.of(delayed), Optional.empty(), Bytes.utf8("nonce-of-16-byte")));
         tables.execute("q", 1, begin, 1_000);
-        List<QueueOp> peek = List.of(new QueueOp.Sweep(256), new QueueOp.Peek(MessageState.READY, 1));
+        List<QueueOp> peek = List.of(new QueueOp.Sweep(256), new QueueOp.Peek(MessageState.READY, Optional.empty(), 1));
         assertTrue(tables.canRead("q", 1, peek, 1_099));
         assertTrue(tables.read("q", 1, peek, 1_100).isEmpty());
         List<QueueAnswer> executed = tables.execute("q", 1, peek, 1_100);

@@ -59,7 +59,7 @@ class DiskIdentityTest {
     }
 
     private static Optional<HardState> hardState(long identity) {
-        return Optional.of(new HardState(3, Optional.of(N2), identity));
+        return Optional.of(new HardState(3, Optional.of(N2), identity, 0));
     }
 
     private LogStore firstStart(LogEntry... entries) throws IOException {

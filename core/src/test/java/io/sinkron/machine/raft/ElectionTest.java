@@ -251,7 +251,7 @@ class ElectionTest {
         RaftScenario s = RaftScenario.of(3).elect(1);
         s.propose(1, "kept");
         s.stabilise().crash(3);
-        s.node(3).durable.setHardState(new io.sinkron.spi.HardState(9, Optional.of(RaftScenario.id(3))));
+        s.node(3).durable.setHardState(new io.sinkron.spi.HardState(9, Optional.of(RaftScenario.id(3)), 0, 0));
         s.restart(3).run(4000);
         assertTrue(s.raft(s.leader()).term() > 9);
         s.expectLog(1, s.log(3)).expectLog(2, s.log(3));

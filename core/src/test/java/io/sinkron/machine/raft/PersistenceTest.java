@@ -159,7 +159,8 @@ class PersistenceTest {
         RaftScenario s = RaftScenario.withLogs("1 1 1", "1", "1").holdStorage(1).receive(1, 2, append(4, 1, 1, 4));
         RaftEffects.Write write = s.node(1).unflushed.getFirst();
         assertEquals(
-                Optional.of(new HardState(4, Optional.empty())), write.batch().hardState());
+                Optional.of(new HardState(4, Optional.empty(), 0, 0)),
+                write.batch().hardState());
         assertEquals(2, write.batch().truncateFrom());
         assertEquals(entries(2, 4), write.batch().entries());
     }
@@ -183,7 +184,7 @@ class PersistenceTest {
     @Test
     void a_recovered_log_may_begin_after_its_snapshot() {
         StoredSnapshot snapshot = new StoredSnapshot(5, 2, 50, Bytes.EMPTY, MemorySnapshot.of(Bytes.utf8("5:0")));
-        HardState hardState = new HardState(3, Optional.empty());
+        HardState hardState = new HardState(3, Optional.empty(), 0, 0);
         Raft raft = start(new LogStore.Recovered(4, hardState, Optional.of(snapshot), entries(3, 1, 2, 2, 3)));
         assertEquals(6, raft.lastIndex());
         assertEquals(5, raft.commitIndex());
@@ -197,7 +198,7 @@ class PersistenceTest {
     @Test
     void an_inconsistent_recovered_log_is_refused() {
         StoredSnapshot snapshot = new StoredSnapshot(5, 2, 50, Bytes.EMPTY, MemorySnapshot.of(Bytes.utf8("5:0")));
-        HardState hardState = new HardState(3, Optional.empty());
+        HardState hardState = new HardState(3, Optional.empty(), 0, 0);
         List<LogStore.Recovered> broken = List.of(
                 new LogStore.Recovered(1, hardState, Optional.of(snapshot), entries(7, 3)),
                 new LogStore.Recovered(1, hardState, Optional.empty(), entries(2, 3)),
@@ -214,7 +215,7 @@ class PersistenceTest {
         List<NodeId> nodes = List.of(RaftScenario.id(1), RaftScenario.id(2), RaftScenario.id(3));
         Configuration three = Configuration.founding(nodes, java.util.Map.of());
         LogEntry founding = new LogEntry(1, 1, 0, LogEntry.Kind.CONFIG, ConfigurationFormat.encode(three));
-        HardState hardState = new HardState(1, Optional.empty());
+        HardState hardState = new HardState(1, Optional.empty(), 0, 0);
         Raft raft = start(new LogStore.Recovered(2, hardState, Optional.empty(), List.of(founding)));
         assertEquals(three, raft.configuration());
     }

@@ -133,7 +133,7 @@ final class RaftScenario {
                 entries.add(entry(entries.size() + 1L, term));
             }
         }
-        disk.append(new LogBatch(Optional.of(new HardState(term, vote)), 0, entries));
+        disk.append(new LogBatch(Optional.of(new HardState(term, vote, 0, 0)), 0, entries));
     }
 
     // Actions

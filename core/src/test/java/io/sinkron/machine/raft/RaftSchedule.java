@@ -99,7 +99,7 @@ final class RaftSchedule {
                     : Configuration.EMPTY;
             TestNode node = new TestNode(ids.get(i), founding, options, new Random(random.nextLong()), invariants);
             if (isUsed && i < founders) {
-                node.durable.setHardState(new HardState(1, Optional.empty()));
+                node.durable.setHardState(new HardState(1, Optional.empty(), 0, 0));
             }
             node.holdStorage(true);
             invariants.add(node);

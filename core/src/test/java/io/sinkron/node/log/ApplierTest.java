@@ -32,7 +32,7 @@ class ApplierTest {
             execute(
                     new QueueOp.Claim(),
                     new QueueOp.Enqueue(Collections.nCopies(DELIVERIES, NewMessage.of(NONCE)), Optional.empty(), NONCE),
-                    new QueueOp.Receive(DELIVERIES, 60_000, "s" + i, NONCE));
+                    new QueueOp.Receive(DELIVERIES, 60_000, "s" + i, NONCE, QueueOp.Receive.Kind.PLAIN));
             applier.committed(List.of(new LogEntry(i, 1, 0, LogEntry.Kind.COMMAND, NONCE)));
         }
         int applied = 0;

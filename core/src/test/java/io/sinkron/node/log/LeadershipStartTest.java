@@ -55,7 +55,7 @@ class LeadershipStartTest {
 
     /** @param silentSteps for so many steps the third voter doesn't answer */
     private Raft leader(NodeOptions options, long votersMillis, long ownWallMillis, int silentSteps) {
-        HardState used = new HardState(1, Optional.empty(), 0);
+        HardState used = new HardState(1, Optional.empty(), 0, 0);
         LogStore.Recovered recovered = new LogStore.Recovered(2, used, Optional.empty(), log);
         Raft raft = new Raft(options.raft(), N1, options.founding(), recovered, new Random(1), now);
         raft.wallClockIs(ownWallMillis, now);

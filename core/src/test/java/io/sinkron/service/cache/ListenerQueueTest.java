@@ -28,7 +28,7 @@ class ListenerQueueTest {
     private final ListenerQueue<String> queue = new ListenerQueue<>(heard::add, tasks::add);
 
     private static Changed<String> change(long version) {
-        return new Changed<>("k", version, ChangeKind.UPDATED);
+        return new Changed<>("k", version, ChangeKind.UPDATED, false);
     }
 
     private void offer(CacheEvent<String> event) {

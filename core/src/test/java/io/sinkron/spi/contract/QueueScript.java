@@ -176,7 +176,9 @@ public final class QueueScript {
                 x % 3,
                 y % 3 == 0 ? Optional.empty() : Optional.of("dead" + y % 2),
                 y % 4 == 0 ? 3 + x % 5 : 0,
-                x % 4 == 0 ? 200 + y : 0);
+                x % 4 == 0 ? 200 + y : 0,
+                86_400_000,
+                0);
     }
 
     private List<String> receipts(int x, int y) {

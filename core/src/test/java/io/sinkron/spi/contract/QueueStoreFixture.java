@@ -79,8 +79,8 @@ public abstract class QueueStoreFixture {
 
     /** Configures with these settings; null for no dead-letter queue. */
     protected final void configure(int maxDeliveries, String deadLetter, long maxLength, long retentionMillis) {
-        run(new QueueOp.Configure(
-                new QueueSettings(30_000, maxDeliveries, Optional.ofNullable(deadLetter), maxLength, retentionMillis)));
+        run(new QueueOp.Configure(new QueueSettings(
+                30_000, maxDeliveries, Optional.ofNullable(deadLetter), maxLength, retentionMillis, 86_400_000, 0)));
     }
 
     protected static NewMessage message(String body) {
@@ -120,7 +120,8 @@ public abstract class QueueStoreFixture {
 
     protected final QueueAnswer.Received receiveAll(int max, long visibilityMillis, String consumer) {
         return assertInstanceOf(
-                QueueAnswer.Received.class, run(new QueueOp.Receive(max, visibilityMillis, consumer, nonce())));
+                QueueAnswer.Received.class,
+                run(new QueueOp.Receive(max, visibilityMillis, consumer, nonce(), QueueOp.Receive.Kind.PLAIN)));
     }
 
     protected final List<Delivery> receive(int max, long visibilityMillis) {
@@ -174,7 +175,7 @@ public abstract class QueueStoreFixture {
     }
 
     protected final List<String> peek(MessageState state) {
-        return bodies(assertInstanceOf(QueueAnswer.Peeked.class, run(new QueueOp.Peek(state, 100)))
+        return bodies(assertInstanceOf(QueueAnswer.Peeked.class, run(new QueueOp.Peek(state, Optional.empty(), 100)))
                 .messages());
     }
 

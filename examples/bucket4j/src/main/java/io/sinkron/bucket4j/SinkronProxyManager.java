@@ -2,10 +2,8 @@ package io.sinkron.bucket4j;
 
 import io.github.bucket4j.BucketExceptions;
 import io.github.bucket4j.distributed.ExpirationAfterWriteStrategy;
+import io.github.bucket4j.distributed.proxy.AbstractProxyManager;
 import io.github.bucket4j.distributed.proxy.AbstractProxyManagerBuilder;
-import io.github.bucket4j.distributed.proxy.generic.compare_and_swap.AbstractCompareAndSwapBasedProxyManager;
-import io.github.bucket4j.distributed.proxy.generic.compare_and_swap.AsyncCompareAndSwapOperation;
-import io.github.bucket4j.distributed.proxy.generic.compare_and_swap.CompareAndSwapOperation;
 import io.github.bucket4j.distributed.remote.CommandResult;
 import io.github.bucket4j.distributed.remote.Request;
 import io.sinkron.CallOptions;
@@ -56,7 +54,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <K> the keys of the buckets
  */
-public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedProxyManager<K> {
+public final class SinkronProxyManager<K> extends AbstractProxyManager<K> {
     private static final Duration KEPT_WHEN_FULL = Duration.ofSeconds(10);
     private static final Duration MILLISECOND = Duration.ofMillis(1);
 
@@ -144,23 +142,6 @@ public final class SinkronProxyManager<K> extends AbstractCompareAndSwapBasedPro
                                     + " after the cache's timeout of " + timeout,
                             1));
         }
-    }
-
-    /**
-     * Never called, because this class overrides {@code execute}. The class extends the compare-and-swap manager only
-     * for compatibility with programs that refer to that type.
-     */
-    @Override
-    protected CompareAndSwapOperation beginCompareAndSwapOperation(K key) {
-        throw new UnsupportedOperationException(
-                "Sinkron updates buckets with compute(), and does not support compare-and-swap");
-    }
-
-    /** Never called, because this class overrides {@code executeAsync}. */
-    @Override
-    protected AsyncCompareAndSwapOperation beginAsyncCompareAndSwapOperation(K key) {
-        throw new UnsupportedOperationException(
-                "Sinkron updates buckets with compute(), and does not support compare-and-swap");
     }
 
     @Override

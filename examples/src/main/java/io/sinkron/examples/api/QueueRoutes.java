@@ -60,11 +60,10 @@ final class QueueRoutes {
                 .route("POST", "/queues/{queue}/redrive", this::redrive);
     }
 
-    @SuppressWarnings("deprecation") // a route has no codec, and passes bodies on as they are
     private Pending<Response> configure(Request request) {
         String queue = Input.queue(request);
         QueueSettings settings = QueueJson.settings(request.jsonOrEmpty(), queue);
-        return Pending.of(queues.configureAsync(queue, settings, Input.options(request)))
+        return Pending.of(clients.configureAsync(queue, settings, Input.options(request)))
                 .map(now -> Response.ok(w -> QueueJson.settings(w, now)));
     }
 
@@ -182,31 +181,28 @@ final class QueueRoutes {
                 .map(extended -> counted("extended", extended.count(), extended.stale()));
     }
 
-    @SuppressWarnings("deprecation") // a route has no codec, and passes bodies on as they are
     private Pending<Response> peek(Request request) {
         String queue = Input.queue(request);
         MessageState state = request.queryChoice("state", STATES, MessageState.READY);
-        return Pending.of(queues.peekAsync(
+        return Pending.of(clients.peekAsync(
                         queue, state, Input.after(request), Input.limit(request), Input.options(request)))
                 .map(page -> Response.ok(
                         w -> QueueJson.next(w.objects("messages", page.messages(), QueueJson::message), page.next())));
     }
 
-    @SuppressWarnings("deprecation") // a route has no codec, and passes bodies on as they are
     private Pending<Response> cancel(Request request) {
         String id = request.part("message", Limits.MAX_ID_BYTES);
-        return Pending.of(queues.cancelAsync(Input.queue(request), id, Input.options(request)))
+        return Pending.of(clients.cancelAsync(Input.queue(request), id, Input.options(request)))
                 .map(cancelled -> Response.ok(w -> w.flag("cancelled", cancelled)));
     }
 
-    @SuppressWarnings("deprecation") // a route has no codec, and passes bodies on as they are
     private Pending<Response> reschedule(Request request) {
         String queue = Input.queue(request);
         String id = request.part("message", Limits.MAX_ID_BYTES);
         JsonObject body = request.json();
         Duration delay = Duration.ofMillis(body.integer("delay_ms", 0, QueueSettings.MAX_DELAY_MILLIS));
         body.end();
-        return Pending.of(queues.rescheduleAsync(queue, id, delay, Input.options(request)))
+        return Pending.of(clients.rescheduleAsync(queue, id, delay, Input.options(request)))
                 .map(rescheduled -> Response.ok(w -> w.flag("rescheduled", rescheduled)));
     }
 

@@ -46,7 +46,7 @@ class LogCommandTest {
                 List<LogEntry> entries = LongStream.range(first, first + 10)
                         .mapToObj(index -> new LogEntry(index, 2, 0, LogEntry.Kind.COMMAND, Bytes.utf8("some bytes")))
                         .toList();
-                HardState voted = new HardState(2, Optional.of(NodeId.of("n2")));
+                HardState voted = new HardState(2, Optional.of(NodeId.of("n2")), 0, 0);
                 store.append(new LogBatch(first == 1 ? Optional.of(voted) : Optional.empty(), 0, entries));
                 store.sync();
             }

@@ -146,7 +146,7 @@ class OldKeysTest {
                 await(stores.queueStore().execute("pausé", EPOCH, List.of(new QueueOp.Claim(), new QueueOp.Stats())));
         assertTrue(((QueueAnswer.Counted) paused.get(1)).paused());
         QueueAnswer.Counted counted = run(new QueueOp.Stats(), QueueAnswer.Counted.class);
-        assertEquals(new QueueSettings(60_000, 2, Optional.of("dlq"), 1_000, 0), counted.settings());
+        assertEquals(new QueueSettings(60_000, 2, Optional.of("dlq"), 1_000, 0, 86_400_000, 0), counted.settings());
         assertEquals(
                 List.of(5L, 2L, 1L, 1L),
                 List.of(counted.ready(), counted.moving(), counted.inFlight(), counted.dead()));
@@ -263,11 +263,12 @@ class OldKeysTest {
     }
 
     private List<Delivery> peek(MessageState state) {
-        return run(new QueueOp.Peek(state, 10), QueueAnswer.Peeked.class).messages();
+        return run(new QueueOp.Peek(state, Optional.empty(), 10), QueueAnswer.Peeked.class)
+                .messages();
     }
 
     private List<Delivery> receive() {
-        return run(new QueueOp.Receive(10, 0, "", NONCE), QueueAnswer.Received.class)
+        return run(new QueueOp.Receive(10, 0, "", NONCE, QueueOp.Receive.Kind.PLAIN), QueueAnswer.Received.class)
                 .deliveries();
     }
 

@@ -188,7 +188,7 @@ class ClientApiTest {
                 .isRetryable());
         await(() -> Thread.getAllStackTraces().keySet().stream()
                 .noneMatch(thread -> thread.getName().contains("gone-")));
-        await(() -> member.metrics().clients().equals(new Metrics.Clients(0, 0, 0)));
+        await(() -> member.metrics().clients().equals(new Metrics.Clients(0, 0, 0, 0)));
     }
 
     @Test

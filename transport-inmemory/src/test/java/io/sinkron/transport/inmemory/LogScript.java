@@ -119,7 +119,9 @@ final class LogScript {
             entries.add(entry(index, term, size));
         }
         return new LogBatch(
-                isVoteDue ? Optional.of(new HardState(term, vote, identity)) : Optional.empty(), truncateFrom, entries);
+                isVoteDue ? Optional.of(new HardState(term, vote, identity, 0)) : Optional.empty(),
+                truncateFrom,
+                entries);
     }
 
     private void save() throws IOException {

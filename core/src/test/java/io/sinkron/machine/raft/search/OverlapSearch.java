@@ -271,7 +271,9 @@ final class OverlapSearch {
     private final class Replica {
         private final int node;
         private Disk disk = new Disk(
-                1, new HardState(1, Optional.empty()), List.of(new LogEntry(1, 1, 0, LogEntry.Kind.NOOP, Bytes.EMPTY)));
+                1,
+                new HardState(1, Optional.empty(), 0, 0),
+                List.of(new LogEntry(1, 1, 0, LogEntry.Kind.NOOP, Bytes.EMPTY)));
         private Raft raft;
         private long now;
         private long durableSequence;

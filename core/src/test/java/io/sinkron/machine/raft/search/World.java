@@ -108,11 +108,11 @@ final class World {
 
     private Disk founderDisk(int node) {
         return switch (setup.beginning()) {
-            case FOLLOWERS, LED -> new Disk(1, new HardState(1, Optional.empty()), List.of(entry(1, 1)));
+            case FOLLOWERS, LED -> new Disk(1, new HardState(1, Optional.empty(), 0, 0), List.of(entry(1, 1)));
             case DIVERGED -> {
                 long term = node == 0 ? 2 : 3;
                 Optional<NodeId> vote = Optional.of(symmetry.id(node == 0 ? 0 : 1));
-                yield new Disk(1, new HardState(term, vote), List.of(entry(1, 1), entry(2, term)));
+                yield new Disk(1, new HardState(term, vote, 0, 0), List.of(entry(1, 1), entry(2, term)));
             }
         };
     }

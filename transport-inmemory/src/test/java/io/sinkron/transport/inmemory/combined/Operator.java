@@ -56,10 +56,12 @@ final class Operator {
         return settings;
     }
 
-    @SuppressWarnings("deprecation") // the server still makes this call
     void configure(String name) {
         QueueSettings settings = drawSettings(name);
-        shop.administer(queues -> queues.configure(name, settings));
+        shop.ask(name, queue -> {
+            queue.configure(settings);
+            return settings;
+        });
         configured(name, settings);
     }
 

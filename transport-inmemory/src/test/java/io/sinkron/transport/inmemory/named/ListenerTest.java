@@ -64,8 +64,8 @@ class ListenerTest {
             long updated = caches.get(1).put("k", 2L);
             caches.get(2).remove("k");
             Poll.until(() -> heard.size() == 3);
-            assertEquals(new Changed<>("k", created, ChangeKind.CREATED), heard.get(0));
-            assertEquals(new Changed<>("k", updated, ChangeKind.UPDATED), heard.get(1));
+            assertEquals(new Changed<>("k", created, ChangeKind.CREATED, false), heard.get(0));
+            assertEquals(new Changed<>("k", updated, ChangeKind.UPDATED, false), heard.get(1));
             Changed<String> removed = (Changed<String>) heard.get(2);
             assertEquals(ChangeKind.REMOVED, removed.kind());
             assertTrue(removed.version() > updated);
@@ -101,7 +101,7 @@ class ListenerTest {
         closed.close();
         awaitEvents(caches, heard);
         long version = caches.get(1).put("k", 1L);
-        Poll.until(() -> heard.contains(new Changed<>("k", version, ChangeKind.CREATED)));
+        Poll.until(() -> heard.contains(new Changed<>("k", version, ChangeKind.CREATED, false)));
         assertEquals(List.of(), ended);
         failing.close();
         subscription.close();
@@ -117,7 +117,7 @@ class ListenerTest {
             awaitEvents(caches, heard);
             others.get(1).put("k", 1L);
             long last = caches.get(1).put("k", 2L);
-            Poll.until(() -> heard.contains(new Changed<>("k", last, ChangeKind.CREATED)));
+            Poll.until(() -> heard.contains(new Changed<>("k", last, ChangeKind.CREATED, false)));
             assertEquals(1, heard.size());
             assertEquals(0, subscription.lost());
         }

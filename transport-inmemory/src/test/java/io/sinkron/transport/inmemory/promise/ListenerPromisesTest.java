@@ -206,6 +206,6 @@ class ListenerPromisesTest {
         listen(2);
         three.pass(Duration.ofSeconds(2));
         long last = three.call(1, () -> pages.getEntry("hot").orElseThrow().version());
-        assertTrue(heard.contains(new Changed<>("hot", last, ChangeKind.UPDATED)), heard::toString);
+        assertTrue(heard.contains(new Changed<>("hot", last, ChangeKind.UPDATED, false)), heard::toString);
     }
 }

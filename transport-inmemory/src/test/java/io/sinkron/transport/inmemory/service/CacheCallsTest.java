@@ -639,7 +639,7 @@ class CacheCallsTest {
         node.pass(500);
         long version = cache.put("k", "v");
         node.pass(500);
-        assertEquals(List.of(new CacheEvent.Changed<>("k", version, CacheEvent.ChangeKind.CREATED)), events);
+        assertEquals(List.of(new CacheEvent.Changed<>("k", version, CacheEvent.ChangeKind.CREATED, false)), events);
         assertEquals(0, second.lost());
         cache.close();
         node.pass(100);
@@ -660,9 +660,10 @@ class CacheCallsTest {
         List<CacheEvent<String>> events = new ArrayList<>();
         cache.listen(events::add);
         node.calls(Put.class)
-                .forEach(put -> node.tell(new NodeEvent.KeyChanged(put.key(), 1, CacheEvent.ChangeKind.CREATED)));
+                .forEach(
+                        put -> node.tell(new NodeEvent.KeyChanged(put.key(), 1, CacheEvent.ChangeKind.CREATED, false)));
         node.pass(100);
-        assertEquals(List.of(new CacheEvent.Changed<>("new", 1, CacheEvent.ChangeKind.CREATED)), events);
+        assertEquals(List.of(new CacheEvent.Changed<>("new", 1, CacheEvent.ChangeKind.CREATED, false)), events);
     }
 
     @Test

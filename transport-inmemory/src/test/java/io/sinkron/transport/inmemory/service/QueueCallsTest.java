@@ -69,7 +69,6 @@ class QueueCallsTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // the server still makes these calls
     void aClientSendsReceivesAndSettlesByReceipts() {
         Message<Bytes> message = Message.of(Bytes.utf8("body"))
                 .header("h", "v")
@@ -94,7 +93,7 @@ class QueueCallsTest {
         assertEquals(new Settled(0, receipt), node.await(raw.ackAsync("q", receipt, DEFAULT)));
         assertEquals(one, node.await(raw.returnUnhandledAsync("q", receive(), DEFAULT)));
         node.await(raw.giveBackAsync("q", receive(), DEFAULT));
-        QueueService.MessagePage page = node.await(queues.peekAsync("q", MessageState.READY, "", 5, DEFAULT));
+        ClientQueues.MessagePage page = node.await(raw.peekAsync("q", MessageState.READY, "", 5, DEFAULT));
         assertEquals(
                 List.of(1, 1, ""),
                 List.of(page.messages().get(0).attempt(), page.messages().get(0).failures(), page.next()));
@@ -167,10 +166,9 @@ class QueueCallsTest {
     }
 
     @Test
-    @SuppressWarnings("deprecation") // the server still makes these calls
     void anAdministratorListsPausesPurgesAndDrops() {
         QueueSettings settings = QueueSettings.defaults().maxLength(9);
-        assertEquals(settings, queues.configure("a", settings));
+        assertEquals(settings, node.await(raw.configureAsync("a", settings, DEFAULT)));
         queue.sendAll(List.of(Message.of("x"), Message.of("y"), Message.of("z").delay(ofMinutes(1))));
         QueueService.QueuePage first = queues.queues("", 1);
         assertEquals(
@@ -192,7 +190,7 @@ class QueueCallsTest {
         assertEquals(List.of("q", "queue 'q'"), List.of(queue.name(), queue.toString()));
         node.failure(BadRequestException.class, queues.queuesAsync("", 10_001, DEFAULT));
         node.failure(BadRequestException.class, queues.queuesAsync("\ud800", 1, DEFAULT));
-        node.failure(BadRequestException.class, queues.peekAsync("q", MessageState.READY, "no place", 1, DEFAULT));
+        node.failure(BadRequestException.class, raw.peekAsync("q", MessageState.READY, "no place", 1, DEFAULT));
         node.failure(BadRequestException.class, queues.redriveAsync("q", "a", List.of(), DEFAULT));
     }
 

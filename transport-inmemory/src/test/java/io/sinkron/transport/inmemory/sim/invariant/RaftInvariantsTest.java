@@ -104,7 +104,7 @@ class RaftInvariantsTest {
     @Test
     void aVoteForgottenAcrossARestartIsReported() {
         durable(A, hardState(3, B));
-        broken("R6", () -> restart(A, new HardState(3, Optional.empty())));
+        broken("R6", () -> restart(A, new HardState(3, Optional.empty(), 0, 0)));
     }
 
     @Test
@@ -123,7 +123,7 @@ class RaftInvariantsTest {
     }
 
     private static LogBatch hardState(long term, NodeId vote) {
-        return new LogBatch(Optional.of(new HardState(term, Optional.of(vote))), 0, List.of());
+        return new LogBatch(Optional.of(new HardState(term, Optional.of(vote), 0, 0)), 0, List.of());
     }
 
     private static LogBatch entries(LogEntry... entries) {

@@ -87,8 +87,8 @@ public final class QueueWorkload implements Workload {
     /** Nothing is sent before the settings are there: with other ones a message may be dropped as dead. */
     private void configure(String queue) {
         boolean source = deadLetters && !queue.equals(DEAD_LETTERS);
-        var settings =
-                new QueueSettings(1_000, source ? 3 : 0, source ? Optional.of(DEAD_LETTERS) : Optional.empty(), 0, 0);
+        var settings = new QueueSettings(
+                1_000, source ? 3 : 0, source ? Optional.of(DEAD_LETTERS) : Optional.empty(), 0, 0, 86_400_000, 0);
         attempt(queue, new QueueRequest.Operate(new QueueOp.Configure(settings)), 1, outcome -> {
             if (!(outcome.answer() instanceof QueueAnswer.Configured)) {
                 environment.after(200 * MILLI, () -> configure(queue));
