@@ -3,10 +3,8 @@ package io.sinkron;
 import io.sinkron.cluster.ClusterService;
 import io.sinkron.cluster.Configuration;
 import io.sinkron.wal.BackupDirectory;
-import io.sinkron.wal.FileDisk;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -74,7 +72,7 @@ public final class ClusterBackup {
      * @throws IOException if the directory holds no backup, is damaged or is in use
      */
     public static ClusterRecovery.Plan restore(Path directory) throws IOException {
-        return ClusterRecovery.recover(open(directory));
+        return ClusterRecovery.recover(directory);
     }
 
     /**
@@ -107,13 +105,6 @@ public final class ClusterBackup {
             throw new IllegalArgumentException(
                     "there are " + voters.size() + " peers, but at most " + Configuration.MAX_VOTERS + " are allowed");
         }
-        return ClusterRecovery.recover(open(directory), Optional.of(self), voters);
-    }
-
-    private static FileDisk open(Path directory) throws IOException {
-        if (!Files.isDirectory(directory)) {
-            throw new IOException("'" + directory + "' is not a directory");
-        }
-        return FileDisk.open(directory);
+        return ClusterRecovery.recover(directory, Optional.of(self), voters);
     }
 }

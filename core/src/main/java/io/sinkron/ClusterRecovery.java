@@ -4,12 +4,12 @@ import io.sinkron.cluster.Configuration;
 import io.sinkron.cluster.Server;
 import io.sinkron.machine.raft.ConfigurationFormat;
 import io.sinkron.node.state.RecoveredCluster;
-import io.sinkron.spi.Disk;
 import io.sinkron.spi.LogBatch;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
 import io.sinkron.spi.StoredSnapshot;
 import io.sinkron.spi.StoredSnapshot.SnapshotSink;
+import io.sinkron.wal.Disk;
 import io.sinkron.wal.FileDisk;
 import io.sinkron.wal.FileLogOptions;
 import io.sinkron.wal.FileLogStore;
@@ -72,14 +72,14 @@ public final class ClusterRecovery {
     }
 
     /**
-     * Returns the result that {@link #recover} would have, and changes nothing. Locks the directory during the call,
-     * and closes it afterwards.
+     * Returns the result that {@link #recover} would have, and changes nothing. Locks the directory during the call.
      *
-     * @param disk the data directory of a stopped node
+     * @param directory the data directory of a stopped node
      * @return the changes that a recovery would make
      * @throws IOException if the directory is in use or can't be read, its log is damaged or empty, or it doesn't name its node
      */
-    public static Plan plan(Disk disk) throws IOException {
+    public static Plan plan(Path directory) throws IOException {
+        Disk disk = open(directory);
         try (LogInspector.Contents contents = LogInspector.open(disk)) {
             NodeId self = owner(disk, contents).node();
             return plan(self, recovered(self, Map.of(), contents));
@@ -87,21 +87,22 @@ public final class ClusterRecovery {
     }
 
     /**
-     * Makes the cluster; the log is replaced. Locks the directory during the call, and closes it afterwards.
+     * Makes the cluster; the log is replaced. Locks the directory during the call.
      *
-     * @param disk the data directory of a stopped node
+     * @param directory the data directory of a stopped node
      * @return the changes that were made
      * @throws IOException as {@link #plan}, or if a write fails; then the recovery is to be run again
      */
-    public static Plan recover(Disk disk) throws IOException {
-        return recover(disk, Optional.empty(), Map.of());
+    public static Plan recover(Path directory) throws IOException {
+        return recover(directory, Optional.empty(), Map.of());
     }
 
     /**
      * @param node the new name of the directory's node; empty to keep the name
      * @param voters the addresses of the voters that the new cluster is to get; empty for none
      */
-    static Plan recover(Disk disk, Optional<NodeId> node, Map<NodeId, String> voters) throws IOException {
+    static Plan recover(Path directory, Optional<NodeId> node, Map<NodeId, String> voters) throws IOException {
+        Disk disk = open(directory);
         DirectoryOwner owner;
         RecoveredCluster made;
         try (LogInspector.Contents contents = LogInspector.open(disk)) {
@@ -159,6 +160,13 @@ public final class ClusterRecovery {
         } catch (UncheckedIOException unreadable) {
             throw unreadable.getCause();
         }
+    }
+
+    private static FileDisk open(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            throw new IOException("'" + directory + "' is not a directory");
+        }
+        return FileDisk.open(directory);
     }
 
     private static boolean takesLock(Disk disk) {

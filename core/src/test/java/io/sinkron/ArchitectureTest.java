@@ -48,7 +48,7 @@ class ArchitectureTest {
     };
 
     private static final String[] PURE = {
-        "io.sinkron.common", "io.sinkron.machine..", "io.sinkron.wire", "io.sinkron.node.."
+        "io.sinkron.common", "io.sinkron.snapshot", "io.sinkron.machine..", "io.sinkron.wire", "io.sinkron.node.."
     };
 
     /** A local hit runs on the reader's thread; its lossy touch picks a stripe by that thread's id. The machine never does. */
@@ -94,7 +94,11 @@ class ArchitectureTest {
                 .that()
                 .resideInAnyPackage(FACE)
                 .and(not(belongToAnyOf(
-                        Sinkron.class, AbstractClientBuilder.class, ClusterRecovery.class, ClusterBackup.class)))
+                        Sinkron.class,
+                        NodeInternals.class,
+                        AbstractClientBuilder.class,
+                        ClusterRecovery.class,
+                        ClusterBackup.class)))
                 .should()
                 .dependOnClassesThat()
                 .resideInAnyPackage(

@@ -8,12 +8,10 @@ import io.sinkron.cache.PutOptions;
 import io.sinkron.cache.ReadMode;
 import io.sinkron.cluster.ClusterService;
 import io.sinkron.cluster.MembershipChange;
-import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.JobAdministration;
 import io.sinkron.lock.LockAdministration;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockService;
-import io.sinkron.queue.ClientQueues;
 import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
@@ -21,6 +19,8 @@ import io.sinkron.queue.MessageState;
 import io.sinkron.queue.PurgeOptions;
 import io.sinkron.queue.QueueService;
 import io.sinkron.queue.QueueSettings;
+import io.sinkron.service.ClientQueues;
+import io.sinkron.service.ClientSessions;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -58,8 +58,6 @@ class CallContractTest {
             "asLock",
             "asReadWriteLock",
             "certificates",
-            "clientQueues",
-            "clientSessions",
             "clients",
             "close",
             "config",
@@ -70,14 +68,11 @@ class CallContractTest {
             "isReady",
             "jobs",
             "leader",
-            "lineState",
             "listen",
             "members",
             "name",
             "observeSends",
             "reasonsNotReady",
-            "recentEvents",
-            "ring",
             "self",
             "semaphore",
             "settings",
@@ -107,7 +102,7 @@ class CallContractTest {
                 LockService.class,
                 node.locks(),
                 ClientSessions.class,
-                node.locks().clientSessions(),
+                node.internals().clientSessions(),
                 LockAdministration.class,
                 node.locks().administration(),
                 JobAdministration.class,
@@ -115,7 +110,7 @@ class CallContractTest {
                 QueueService.class,
                 node.queues(),
                 ClientQueues.class,
-                node.queues().clientQueues(),
+                node.internals().clientQueues(),
                 MessageQueue.class,
                 node.queue("orders", Codec.bytes()),
                 CoherentCache.class,

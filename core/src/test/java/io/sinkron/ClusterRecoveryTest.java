@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.ClusterRecovery.Plan;
-import io.sinkron.wal.FileDisk;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -39,10 +38,10 @@ class ClusterRecoveryTest {
             }
             last = node.cluster().status().appliedIndex();
         }
-        Plan plan = ClusterRecovery.plan(FileDisk.open(directory));
+        Plan plan = ClusterRecovery.plan(directory);
         assertTrue(plan.lastIndex() >= last, plan + " after " + last);
         assertEquals(List.of(), plan.lost());
-        Plan done = ClusterRecovery.recover(FileDisk.open(directory));
+        Plan done = ClusterRecovery.recover(directory);
         assertEquals(plan.lastIndex(), done.lastIndex());
         try (Sinkron node = start()) {
             int found = 0;

@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueSettings;
+import io.sinkron.service.ClientSessions;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -68,13 +68,14 @@ class InvalidTextTest {
         calls.put("owner", () -> node.locks().lock(lock.owner(text)));
         calls.put("label", () -> node.locks().lock(lock.label(text)));
         calls.put("session's label", () -> node.locks().openSession(WAIT, text));
-        ClientSessions clients = node.locks().clientSessions();
+        ClientSessions clients = node.internals().clientSessions();
         calls.put("closed session", () -> join(clients.closeAsync(text, CallOptions.DEFAULT)));
         calls.put("kept session", () -> join(clients.keepAliveAsync(text, CallOptions.DEFAULT)));
         calls.put("acquiring session", () -> join(clients.acquireAsync(text, lock, CallOptions.DEFAULT)));
         calls.put("releasing session", () -> join(clients.releaseAsync(text, "o", "l", 1, CallOptions.DEFAULT)));
         calls.put(
-                "receipt", () -> join(node.queues().clientQueues().ackAsync("q", List.of(text), CallOptions.DEFAULT)));
+                "receipt",
+                () -> join(node.internals().clientQueues().ackAsync("q", List.of(text), CallOptions.DEFAULT)));
         calls.put("lock's status", () -> node.locks().administration().status(text));
         calls.put("locks' prefix", () -> node.locks().administration().locks(text, "", 1));
         calls.put("forced release", () -> node.locks().administration().forceRelease(text));

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cache.ReadMode;
 import io.sinkron.cache.VersionMismatchException;
-import io.sinkron.lock.ClientSessions.LockGrant;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockSession;
@@ -18,6 +17,7 @@ import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueSettings;
+import io.sinkron.service.ClientSessions.LockGrant;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -54,22 +54,22 @@ class SingleNodeTest {
 
     @Test
     void aReleasedGrantIsForgottenWithItsKey() throws Exception {
-        String session = node.locks()
+        String session = node.internals()
                 .clientSessions()
                 .openAsync(Duration.ofSeconds(60), "", CallOptions.DEFAULT)
                 .toCompletableFuture()
                 .get()
                 .id();
         CallOptions keyed = CallOptions.DEFAULT.idempotent("once");
-        var acquire = node.locks().clientSessions().acquireAsync(session, LockRequest.exclusive("a"), keyed);
+        var acquire = node.internals().clientSessions().acquireAsync(session, LockRequest.exclusive("a"), keyed);
         long token = acquire.toCompletableFuture().get().token();
-        node.locks().clientSessions().giveBack(acquire);
+        node.internals().clientSessions().giveBack(acquire);
         try (LockSession other = node.locks().openSession()) {
             LockHandle between = other.lock("a", Duration.ofSeconds(5));
             between.close();
             assertTrue(between.fencingToken() > token);
         }
-        LockGrant again = node.locks()
+        LockGrant again = node.internals()
                 .clientSessions()
                 .acquireAsync(session, LockRequest.exclusive("a"), keyed)
                 .toCompletableFuture()
@@ -79,13 +79,13 @@ class SingleNodeTest {
 
     @Test
     void aSessionWithoutKeepalivesExpires() throws Exception {
-        String id = node.locks()
+        String id = node.internals()
                 .clientSessions()
                 .openAsync(SECOND, "", CallOptions.DEFAULT)
                 .toCompletableFuture()
                 .get()
                 .id();
-        CompletableFuture<LockGrant> held = node.locks()
+        CompletableFuture<LockGrant> held = node.internals()
                 .clientSessions()
                 .acquireAsync(id, LockRequest.exclusive("a"), CallOptions.DEFAULT)
                 .toCompletableFuture();
@@ -95,7 +95,7 @@ class SingleNodeTest {
         }
         ExecutionException over = assertThrows(
                 ExecutionException.class,
-                () -> node.locks()
+                () -> node.internals()
                         .clientSessions()
                         .keepAliveAsync(id, CallOptions.DEFAULT)
                         .toCompletableFuture()
@@ -140,7 +140,7 @@ class SingleNodeTest {
     void theEndOfItsSessionReturnsAConsumersDeliveriesAtOnce() {
         node.queue("mails", Codec.bytes()).send(new byte[] {1});
         LockSession session = node.locks().openSession();
-        var first = node.queues()
+        var first = node.internals()
                 .clientQueues()
                 .dequeueAsync("mails", 1, SECOND, Duration.ofHours(1), session.id(), CallOptions.DEFAULT)
                 .toCompletableFuture()
@@ -157,7 +157,7 @@ class SingleNodeTest {
     void aConsumerWithAnUnknownSessionReceivesNothing() {
         CompletionException refused = assertThrows(
                 CompletionException.class,
-                () -> node.queues()
+                () -> node.internals()
                         .clientQueues()
                         .dequeueAsync("mails", 1, SECOND, Duration.ZERO, "no-such-session", CallOptions.DEFAULT)
                         .toCompletableFuture()
@@ -169,12 +169,12 @@ class SingleNodeTest {
     void anEnqueueRepeatedWithItsKeyHasOneEffect() throws Exception {
         CallOptions once = CallOptions.DEFAULT.idempotent("once");
         Message<Bytes> message = Message.of(Bytes.utf8("x"));
-        var first = node.queues()
+        var first = node.internals()
                 .clientQueues()
                 .enqueueAsync("q", List.of(message), once)
                 .toCompletableFuture()
                 .get();
-        var second = node.queues()
+        var second = node.internals()
                 .clientQueues()
                 .enqueueAsync("q", List.of(message), once)
                 .toCompletableFuture()
@@ -240,7 +240,7 @@ class SingleNodeTest {
     void aBadArgumentIsRefusedByName() {
         CompletionException refused = assertThrows(
                 CompletionException.class,
-                () -> node.locks()
+                () -> node.internals()
                         .clientSessions()
                         .openAsync(Duration.ofMillis(5), "", CallOptions.DEFAULT)
                         .toCompletableFuture()
@@ -263,13 +263,13 @@ class SingleNodeTest {
         try (Sinkron durable =
                 Sinkron.builder().node("d1").dataDirectory(directory).start()) {
             durable.whenReady().toCompletableFuture().get(10, TimeUnit.SECONDS);
-            String session = durable.locks()
+            String session = durable.internals()
                     .clientSessions()
                     .openAsync(Duration.ofSeconds(60), "", CallOptions.DEFAULT)
                     .toCompletableFuture()
                     .get()
                     .id();
-            token = durable.locks()
+            token = durable.internals()
                     .clientSessions()
                     .acquireAsync(session, LockRequest.exclusive("a"), CallOptions.DEFAULT)
                     .toCompletableFuture()

@@ -74,7 +74,7 @@ class StorageFailureTest {
         node.whenReady().toCompletableFuture().get(10, TimeUnit.SECONDS);
         node.queue("q", Codec.bytes()).send(new byte[] {1});
         log.isFailing = true;
-        CompletableFuture<?> open = node.locks()
+        CompletableFuture<?> open = node.internals()
                 .clientSessions()
                 .openAsync(java.time.Duration.ofSeconds(10), "", CallOptions.DEFAULT)
                 .toCompletableFuture();

@@ -45,7 +45,7 @@ class TooLongRequestsTest {
     }
 
     private static CompletionStage<?> enqueue(Sinkron node, Bytes body) {
-        return node.queues().clientQueues().enqueueAsync("q", List.of(Message.of(body)), CallOptions.DEFAULT);
+        return node.internals().clientQueues().enqueueAsync("q", List.of(Message.of(body)), CallOptions.DEFAULT);
     }
 
     private static void refused(CompletionStage<?> call) {

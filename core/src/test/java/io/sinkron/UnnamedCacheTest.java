@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.sinkron.cache.CacheEvent;
-import io.sinkron.cache.CacheLine;
 import io.sinkron.cache.CoherentCache;
-import io.sinkron.cache.LineState;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cache.VersionMismatchException;
+import io.sinkron.machine.cache.LineState;
+import io.sinkron.service.CacheLine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -99,7 +99,7 @@ class UnnamedCacheTest {
                 node.cache("a", Codec.sharedBytes(), Codec.sharedBytes()).get(KEY));
         assertEquals(
                 List.of(key),
-                node.cacheLines(Bytes.EMPTY, 10).stream()
+                node.internals().cacheLines(Bytes.EMPTY, 10).stream()
                         .filter(line -> line.cache().isEmpty())
                         .map(CacheLine::key)
                         .toList());
@@ -157,13 +157,13 @@ class UnnamedCacheTest {
 
     @Test
     void copiesHaveStatesAndCanBeListed() {
-        assertEquals(LineState.I, cache.lineState(KEY));
+        assertEquals(LineState.I, node.internals().lineState(cache, KEY));
         cache.put(KEY, VALUE);
-        assertFalse(cache.lineState(KEY) == LineState.I);
-        assertEquals(1, cache.lineStates(KEY).states().size());
-        CacheLine line = node.cacheLines(Bytes.EMPTY, 1).get(0);
+        assertFalse(node.internals().lineState(cache, KEY) == LineState.I);
+        assertEquals(1, node.internals().lineStates(cache, KEY).states().size());
+        CacheLine line = node.internals().cacheLines(Bytes.EMPTY, 1).get(0);
         assertEquals(KEY, line.key());
-        assertEquals(List.of(), node.cacheLines(line.id(), 1));
+        assertEquals(List.of(), node.internals().cacheLines(line.id(), 1));
         assertEquals(1, node.metrics().cache().size());
     }
 

@@ -2,8 +2,8 @@ package io.sinkron.benchmarks;
 
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Member;
-import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.View;
+import io.sinkron.machine.cluster.Ring;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;

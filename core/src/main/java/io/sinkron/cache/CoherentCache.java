@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * else on the node's callback executor. Without either option they have a pool of their own, so they hold up no
  * continuation. They run with the context class loader of the thread that started the node.
  *
- * <p>At a client, copies are always shared with its member, and {@link #lineStates} lists only the members. A client's
+ * <p>At a client, copies are always shared with its member. A client's
  * write has one effect even if its member dies, because an entry remembers the last write of its last 16 clients.
  * The member's {@code cacheCapacity} also limits the copies of its clients. After 10 seconds without any read, a client's
  * next read takes a round trip, and {@link #getIfLocal} finds nothing for up to 2 seconds.
@@ -461,29 +461,6 @@ public interface CoherentCache<K, V> extends AutoCloseable {
 
     /** {@return this node's counters of the cache} */
     CacheStatistics statistics();
-
-    /**
-     * {@return the coherence state of this node's copy of a key, for diagnosis} Never asks others.
-     *
-     * @param key encodes to 1 to 512 bytes
-     */
-    LineState lineState(K key);
-
-    /**
-     * {@return the coherence states of a key's copies at all members, for diagnosis}
-     *
-     * @param key encodes to 1 to 512 bytes
-     */
-    LineStates lineStates(K key);
-
-    /**
-     * Asynchronous {@link #lineStates}.
-     *
-     * @param key encodes to 1 to 512 bytes
-     * @param options how the call is made
-     * @return a future of the blocking form's result
-     */
-    CompletableFuture<LineStates> lineStatesAsync(K key, CallOptions options);
 
     /**
      * Empties the cache at all nodes, frees its name for other codecs, and closes it here. Works whatever codecs the cache was used with. Nodes that still have it open go on with an empty cache: the first one to use it

@@ -152,7 +152,7 @@ public record LockRequest(
      *
      * Choose a time that is longer than the nodes' clocks and timers differ, and shorter than the job's interval. For exclusive locks.
      *
-     * <p>Such a request is never re-entrant. If its owner holds the lock or waits for it, it is treated as another owner's; {@link ClientSessions} refuses it at once.
+     * <p>Such a request is never re-entrant. If its owner holds the lock or waits for it, it is treated as another owner's; the HTTP API refuses it at once.
      *
      * @param time zero to {@link #MAX_HOLD}
      * @return the changed copy

@@ -2,7 +2,6 @@ package io.sinkron.runtime;
 
 import io.sinkron.CertificateExpiry;
 import io.sinkron.Metrics;
-import io.sinkron.cluster.ClusterService.PastEvent;
 import io.sinkron.cluster.ConnectedClient;
 import io.sinkron.machine.cache.CacheAnswer.Flushed;
 import io.sinkron.machine.cache.LineTable;
@@ -41,7 +40,7 @@ public interface LocalNode extends Port {
     /** Returns a future that completes when the node serves for the first time. */
     CompletableFuture<Void> whenReady();
 
-    /** Returns the events of {@link io.sinkron.cluster.ClusterService#recentEvents}. */
+    /** Returns the events of the last 15 minutes, the oldest first. */
     List<PastEvent> recentEvents();
 
     /** Says that the node is about to remove itself from its cluster, so that its log doesn't warn of that. */

@@ -8,7 +8,6 @@ import io.sinkron.Refusal;
 import io.sinkron.Subscription;
 import io.sinkron.cluster.ClusterMember;
 import io.sinkron.cluster.ClusterService;
-import io.sinkron.cluster.ClusterService.PastEvent;
 import io.sinkron.cluster.Configuration;
 import io.sinkron.cluster.ConnectedClient;
 import io.sinkron.cluster.Member;
@@ -16,7 +15,6 @@ import io.sinkron.cluster.MembershipChange;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.NodeStatus;
 import io.sinkron.cluster.NodeStatus.MemberState;
-import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.Setting;
 import io.sinkron.cluster.Settings;
 import io.sinkron.cluster.View;
@@ -27,6 +25,7 @@ import io.sinkron.machine.cache.CacheEffect;
 import io.sinkron.machine.cluster.ClusterAnswer;
 import io.sinkron.machine.cluster.ClusterCommand;
 import io.sinkron.machine.cluster.FeatureLevelKeeper;
+import io.sinkron.machine.cluster.Ring;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.node.Call;
@@ -269,7 +268,7 @@ public final class Clusters implements ClusterService {
         return node.status();
     }
 
-    @Override
+    /** Returns the ring of the active view. */
     public synchronized Ring ring() {
         View active = node.status().active();
         if (active.epoch() != ringOf.epoch()) {
@@ -302,11 +301,6 @@ public final class Clusters implements ClusterService {
     @Override
     public List<CertificateExpiry> certificates() {
         return node.certificates();
-    }
-
-    @Override
-    public List<PastEvent> recentEvents() {
-        return node.recentEvents();
     }
 
     @Override

@@ -1,7 +1,6 @@
 package io.sinkron.wal;
 
 import io.sinkron.logging.Log;
-import io.sinkron.spi.Disk;
 import io.sinkron.spi.HardState;
 import io.sinkron.spi.LogBatch;
 import io.sinkron.spi.LogEntry;

@@ -1,6 +1,5 @@
 package io.sinkron.wal;
 
-import io.sinkron.spi.Disk;
 import io.sinkron.spi.HardState;
 import io.sinkron.wal.LogRecovery.RecoveredLog;
 import java.io.IOException;

@@ -1,7 +1,6 @@
 package io.sinkron.wal;
 
 import io.sinkron.NodeId;
-import io.sinkron.spi.Disk;
 import io.sinkron.spi.EntryHeaders;
 import io.sinkron.spi.HardState;
 import io.sinkron.spi.LogEntry;

@@ -1,6 +1,5 @@
 package io.sinkron.wal;
 
-import io.sinkron.spi.Disk;
 import io.sinkron.spi.HardState;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.wal.RecordFormat.RecordReader;

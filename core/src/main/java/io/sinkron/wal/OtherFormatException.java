@@ -1,6 +1,5 @@
 package io.sinkron.wal;
 
-import io.sinkron.spi.Disk;
 import io.sinkron.wal.RecordFormat.RecordReader;
 import io.sinkron.wal.RecordFormat.RecordReader.SegmentView;
 import io.sinkron.wal.RecordFormat.RecordReader.Slot;

@@ -1,7 +1,6 @@
 package io.sinkron.wal;
 
 import io.sinkron.Bytes;
-import io.sinkron.spi.Disk;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.wal.RecordFormat.RecordType;
 import java.io.IOException;

@@ -1,7 +1,6 @@
 package io.sinkron.wal;
 
 import io.sinkron.Bytes;
-import io.sinkron.spi.Disk;
 import io.sinkron.spi.LogStore.NoRoomException;
 import io.sinkron.spi.SnapshotContent;
 import io.sinkron.spi.StoredSnapshot;

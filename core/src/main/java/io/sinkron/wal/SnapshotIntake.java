@@ -1,8 +1,8 @@
 package io.sinkron.wal;
 
+import io.sinkron.snapshot.SnapshotStep;
+import io.sinkron.snapshot.SnapshotStep.Outcome;
 import io.sinkron.spi.LogStore;
-import io.sinkron.spi.SnapshotStep;
-import io.sinkron.spi.SnapshotStep.Outcome;
 import io.sinkron.spi.StoredSnapshot.SnapshotSink;
 import java.io.IOException;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 /**
  * The durable log. {@link io.sinkron.wal.FileLogStore} is a segmented write-ahead log over an
- * {@link io.sinkron.spi.Disk}; {@link io.sinkron.wal.FileDisk} is the real directory;
+ * {@link io.sinkron.wal.Disk}; {@link io.sinkron.wal.FileDisk} is the real directory;
  * {@link io.sinkron.wal.VolatileLogStore} is a log in memory.
  *
  * <p>Not pure (files, one logger), but without threads or clocks: the same code runs over the simulator's disk. Depends

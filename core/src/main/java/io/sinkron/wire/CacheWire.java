@@ -2,7 +2,6 @@ package io.sinkron.wire;
 
 import io.sinkron.Bytes;
 import io.sinkron.cache.CacheEvent.ChangeKind;
-import io.sinkron.cache.LineState;
 import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.Limits;
 import io.sinkron.machine.cache.CacheMessage;
@@ -27,6 +26,7 @@ import io.sinkron.machine.cache.CacheMessage.StateQuery;
 import io.sinkron.machine.cache.CacheMessage.StateReply;
 import io.sinkron.machine.cache.CacheMessage.WriteBack;
 import io.sinkron.machine.cache.CacheMessage.WriteBackAck;
+import io.sinkron.machine.cache.LineState;
 import io.sinkron.machine.cache.MemoryTable;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.cache.RecentWrites;

@@ -9,7 +9,7 @@ import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
-import io.sinkron.cluster.Ring;
+import io.sinkron.machine.cluster.Ring;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.queue.QueueMessage;
 import io.sinkron.machine.queue.QueueRequest;

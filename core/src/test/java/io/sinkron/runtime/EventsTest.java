@@ -7,7 +7,6 @@ import io.sinkron.Bytes;
 import io.sinkron.LeftThreads;
 import io.sinkron.Subscription;
 import io.sinkron.cache.CacheEvent;
-import io.sinkron.cluster.ClusterService;
 import io.sinkron.cluster.NodeEvent;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -36,7 +35,7 @@ class EventsTest {
     }
 
     private List<Long> recentTimes() {
-        return events.recent().stream().map(ClusterService.PastEvent::atMillis).toList();
+        return events.recent().stream().map(PastEvent::atMillis).toList();
     }
 
     @Test

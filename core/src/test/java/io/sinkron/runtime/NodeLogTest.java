@@ -16,8 +16,8 @@ import io.sinkron.cluster.Member;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.Setting;
 import io.sinkron.cluster.View;
-import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.LockRequest;
+import io.sinkron.service.ClientSessions;
 import io.sinkron.spi.LogStore;
 import io.sinkron.wal.VolatileLogStore;
 import java.time.Duration;
@@ -159,7 +159,7 @@ class NodeLogTest {
     @Tag("slow")
     void forcedLocksChangedSettingsAndExpiredHoldersLeaveALineEach() throws Exception {
         try (Sinkron node = Sinkron.inMemory()) {
-            ClientSessions clients = node.locks().clientSessions();
+            ClientSessions clients = node.internals().clientSessions();
             clients.openAsync("steady", Duration.ofMinutes(1), "", CallOptions.DEFAULT)
                     .join();
             clients.acquireAsync("steady", LockRequest.exclusive("a\nb"), CallOptions.DEFAULT)

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.sinkron.spi.Disk;
 import io.sinkron.spi.LogStore;
 import io.sinkron.spi.contract.InMemory;
 import io.sinkron.wal.RecordFormat.RecordReader;

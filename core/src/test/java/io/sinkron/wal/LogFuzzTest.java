@@ -3,7 +3,6 @@ package io.sinkron.wal;
 import io.sinkron.Bytes;
 import io.sinkron.formats.Fuzzer;
 import io.sinkron.formats.Golden;
-import io.sinkron.spi.Disk;
 import io.sinkron.spi.StoredSnapshot;
 import io.sinkron.wal.LogRecovery.RecoveredLog;
 import io.sinkron.wal.SnapshotFiles.SnapshotFormat;

@@ -3,12 +3,12 @@ package io.sinkron.wal;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.sinkron.Bytes;
+import io.sinkron.snapshot.SnapshotStep;
+import io.sinkron.snapshot.SnapshotStep.Outcome;
 import io.sinkron.spi.LogBatch;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
 import io.sinkron.spi.MemorySnapshot;
-import io.sinkron.spi.SnapshotStep;
-import io.sinkron.spi.SnapshotStep.Outcome;
 import io.sinkron.spi.StoredSnapshot;
 import io.sinkron.spi.StoredSnapshot.SnapshotSink;
 import java.io.IOException;

@@ -7,10 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
 import io.sinkron.cache.CacheEvent.ChangeKind;
-import io.sinkron.cache.LineState;
 import io.sinkron.machine.cache.CacheMessage;
 import io.sinkron.machine.cache.CacheMessage.AuditedCopy;
 import io.sinkron.machine.cache.CacheMessage.Permission;
+import io.sinkron.machine.cache.LineState;
 import io.sinkron.machine.cache.MemoryTable;
 import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.cache.RecentWrites;

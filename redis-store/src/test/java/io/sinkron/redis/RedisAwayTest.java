@@ -94,7 +94,7 @@ class RedisAwayTest {
         redis.restart();
         assertTakesUpTheRest(FindingCode.REDIS_AWAY);
         assertFalse(
-                node.cluster().recentEvents().stream().anyMatch(past -> past.event() instanceof NodeEvent.LeaseLost),
+                node.internals().recentEvents().stream().anyMatch(past -> past.event() instanceof NodeEvent.LeaseLost),
                 "the view that another server begins costs no lease");
     }
 

@@ -123,7 +123,7 @@ final class Calls {
 
     private double perOwner(ToLongFunction<String> call) {
         Caller first = cluster.members().get(0);
-        List<String> queues = names(1, first.node().cluster().ring()::owner);
+        List<String> queues = names(1, first.node().internals().ring()::owner);
         first.time(() -> queues.forEach(name -> queue(first, name).configure(QueueSettings.defaults())));
         return queues.stream().mapToLong(call).average().orElseThrow();
     }
@@ -176,7 +176,10 @@ final class Calls {
 
     private List<String> newKeys() {
         Caller first = cluster.members().get(0);
-        return names(1, key -> first.get(() -> cache(first).lineStates(key).home()));
+        return names(
+                1,
+                key -> first.get(() ->
+                        first.node().internals().lineStates(cache(first), key).home()));
     }
 
     private List<String> newShopKeys(int perHome) {

@@ -58,6 +58,6 @@ final class SpringCaches {
 
     static NodeId homeOf(Sinkron node, String key) {
         // The starter stores a key of type String in quotes.
-        return node.cache(ENTRIES).lineStates('"' + key + '"').home();
+        return node.internals().lineStates(node.cache(ENTRIES), '"' + key + '"').home();
     }
 }

@@ -3,8 +3,8 @@ package io.sinkron.benchmarks.report;
 import io.sinkron.Sinkron;
 import io.sinkron.benchmarks.LoopbackCluster;
 import io.sinkron.benchmarks.report.Mark.Figure;
-import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.LockRequest;
+import io.sinkron.service.ClientSessions;
 import io.sinkron.transport.netty.NettyTransport;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -136,7 +136,7 @@ final class Scale {
 
     /** Kills the leader, and waits for the end of sessions that hold a lock each and get no keepalive. */
     private void loseZone(Sinkron client, Bystander bystander) throws IOException, InterruptedException {
-        ClientSessions sessions = client.locks().clientSessions();
+        ClientSessions sessions = client.internals().clientSessions();
         ScaleLoad.many(
                 SESSIONS,
                 100,

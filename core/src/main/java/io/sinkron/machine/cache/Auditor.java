@@ -2,7 +2,6 @@ package io.sinkron.machine.cache;
 
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
-import io.sinkron.cache.LineState;
 import io.sinkron.cluster.Member;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.common.Timers;

@@ -4,7 +4,6 @@ import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
-import io.sinkron.cache.LineState;
 import io.sinkron.cache.ReadMode;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.spi.MemoryStore;

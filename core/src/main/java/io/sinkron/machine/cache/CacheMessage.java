@@ -2,7 +2,6 @@ package io.sinkron.machine.cache;
 
 import io.sinkron.Bytes;
 import io.sinkron.cache.CacheEvent.ChangeKind;
-import io.sinkron.cache.LineState;
 import io.sinkron.spi.MemoryValue;
 import io.sinkron.spi.Message;
 import java.util.List;

@@ -2,10 +2,10 @@ package io.sinkron.machine.raft;
 
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Configuration;
+import io.sinkron.snapshot.SnapshotStep;
 import io.sinkron.spi.LogBatch;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.SnapshotContent;
-import io.sinkron.spi.SnapshotStep;
 import io.sinkron.spi.StoredSnapshot;
 import java.util.List;
 import java.util.Optional;

@@ -11,7 +11,7 @@ import io.sinkron.node.log.SnapshotCalls;
 import io.sinkron.node.log.SnapshotTaker;
 import io.sinkron.node.state.SnapshotResult;
 import io.sinkron.node.state.SnapshotTask;
-import io.sinkron.spi.SnapshotStep;
+import io.sinkron.snapshot.SnapshotStep;
 import io.sinkron.spi.StoredSnapshot;
 import org.jspecify.annotations.NullMarked;
 

@@ -1,6 +1,6 @@
 package io.sinkron.node.state;
 
-import io.sinkron.spi.SnapshotStep;
+import io.sinkron.snapshot.SnapshotStep;
 import org.jspecify.annotations.NullMarked;
 
 /** The result of a {@link SnapshotTask}. Once it has been passed to the node, only the node may use its contents. */

@@ -1,6 +1,6 @@
 package io.sinkron.node.state;
 
-import io.sinkron.spi.SnapshotStep;
+import io.sinkron.snapshot.SnapshotStep;
 import io.sinkron.spi.StoredSnapshot;
 import org.jspecify.annotations.NullMarked;
 

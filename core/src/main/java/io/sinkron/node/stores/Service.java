@@ -1,7 +1,7 @@
 package io.sinkron.node.stores;
 
 import io.sinkron.NodeId;
-import io.sinkron.cluster.Ring;
+import io.sinkron.machine.cluster.Ring;
 import io.sinkron.node.Call;
 import io.sinkron.node.state.ReplicatedState;
 import io.sinkron.spi.Message;

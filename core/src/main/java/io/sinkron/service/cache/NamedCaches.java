@@ -74,14 +74,19 @@ public final class NamedCaches {
     /** Returns the counters of one of this node's caches. */
     @SuppressWarnings("unchecked") // a class literal has no type arguments
     public <K> Counters<K> counters(CoherentCache<K, Long> cache) {
-        TypedCache<K, Long> own = cache instanceof TypedCache<K, Long> typed ? typed : behind(cache);
+        return lines.platform().forApplication(Counters.class, TypedCache.counters(own(cache)));
+    }
+
+    /** Returns the implementation of a cache that an application has passed, which must be one of this node. */
+    public <K, V> TypedCache<K, V> own(CoherentCache<K, V> cache) {
+        TypedCache<K, V> own = cache instanceof TypedCache<K, V> typed ? typed : behind(cache);
         if (own == null || !own.lines().equals(lines)) {
             throw Arguments.bad(
                     "cache",
                     "the cache '" + cache.name() + "' is not open at this node; pass a cache that this node's cache()"
                             + " has returned");
         }
-        return lines.platform().forApplication(Counters.class, TypedCache.counters(own));
+        return own;
     }
 
     /** Returns the open cache that a proxy stands for, such as the simulator's or Spring's; null if there is none. */

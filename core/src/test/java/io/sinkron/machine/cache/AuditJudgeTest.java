@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
-import io.sinkron.cache.LineState;
 import io.sinkron.machine.cache.Auditor.AuditJudge;
 import io.sinkron.machine.cache.CacheEffect.Anomaly;
 import io.sinkron.machine.cache.CacheMessage.AuditedCopy;

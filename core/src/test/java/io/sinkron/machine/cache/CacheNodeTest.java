@@ -9,7 +9,6 @@ import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cache.Durability;
-import io.sinkron.cache.LineState;
 import io.sinkron.machine.cache.CacheAnswer.Flushed;
 import io.sinkron.machine.cache.CacheRequest.Put;
 import io.sinkron.machine.cache.CacheRequest.Remember;

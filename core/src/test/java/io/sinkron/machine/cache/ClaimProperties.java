@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.cache.Durability;
-import io.sinkron.cache.LineState;
 import io.sinkron.machine.cache.CacheRequest.Claim;
 import io.sinkron.machine.cache.CacheRequest.Delete;
 import io.sinkron.machine.cache.CacheRequest.Fulfil;

@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
 import io.sinkron.cache.Durability;
-import io.sinkron.cache.LineState;
 import io.sinkron.cache.PartitionPolicy;
 import io.sinkron.cache.ReadMode;
 import io.sinkron.cluster.View;

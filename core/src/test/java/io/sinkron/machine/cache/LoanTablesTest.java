@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.cache.Durability;
-import io.sinkron.cache.LineState;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.View;
 import io.sinkron.machine.cache.CacheMessage.Grant;

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.sinkron.Bytes;
-import io.sinkron.cache.LineState;
 import io.sinkron.machine.cache.CacheAnswer.Written;
 import io.sinkron.machine.cache.CacheRequest.DirectPut;
 import java.util.Optional;

@@ -7,7 +7,6 @@ import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.cache.Durability;
-import io.sinkron.cache.LineState;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.View;
 import java.util.ArrayList;

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Member;
-import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.View;
 import io.sinkron.common.XxHash64;
 import java.io.BufferedReader;

@@ -12,7 +12,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Member;
-import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.View;
 import java.util.List;
 import java.util.Map;

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
 import io.sinkron.Refusal;
-import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.View;
+import io.sinkron.machine.cluster.Ring;
 import io.sinkron.machine.queue.BrokerCluster.Host;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.NewMessage;

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Answer;
 import io.sinkron.Bytes;
 import io.sinkron.Refusal;
-import io.sinkron.cluster.Ring;
+import io.sinkron.machine.cluster.Ring;
 import io.sinkron.machine.queue.BrokerCluster.Host;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;

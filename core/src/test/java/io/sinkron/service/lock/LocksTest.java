@@ -354,7 +354,8 @@ class LocksTest {
         CountDownLatch lost = new CountDownLatch(1);
         lock.onLost(lost::countDown);
         String session = view("a").holders().get(0).owner().session();
-        locks.clientSessions()
+        node.internals()
+                .clientSessions()
                 .closeAsync(session, CallOptions.DEFAULT)
                 .toCompletableFuture()
                 .join();

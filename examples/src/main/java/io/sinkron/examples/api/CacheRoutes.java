@@ -6,11 +6,8 @@ import io.sinkron.Metrics;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.cache.CacheEntry;
-import io.sinkron.cache.CacheLine;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.Durability;
-import io.sinkron.cache.LineState;
-import io.sinkron.cache.LineStates;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cluster.ClusterMember;
 import io.sinkron.cluster.ClusterService;
@@ -24,7 +21,10 @@ import io.sinkron.examples.http.Response;
 import io.sinkron.examples.http.Router;
 import io.sinkron.examples.json.JsonObject;
 import io.sinkron.examples.json.JsonWriter;
+import io.sinkron.machine.cache.LineState;
 import io.sinkron.queue.QueueSettings;
+import io.sinkron.service.CacheLine;
+import io.sinkron.service.LineStates;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
@@ -96,7 +96,7 @@ final class CacheRoutes {
 
     private Response value(Bytes key, CacheEntry<Bytes> entry, boolean isHit) {
         // Another node's write may have ended this node's copy since the read, which a shared copy allows.
-        LineState now = cache.lineState(key);
+        LineState now = node.internals().lineState(cache, key);
         LineState state = now == LineState.I ? LineState.S : now;
         return Response.ok(w -> value(w.text("key", key.asUtf8()), entry.value().array())
                 .integer("version", entry.version())
@@ -217,7 +217,7 @@ final class CacheRoutes {
 
     private Pending<Response> states(Request request) {
         Bytes key = key(request);
-        return Pending.of(cache.lineStatesAsync(key, Input.options(request)))
+        return Pending.of(node.internals().lineStatesAsync(cache, key, Input.options(request)))
                 .map(states -> Response.ok(w -> w.text("key", key.asUtf8())
                         .text("home", states.home().value())
                         .object(
@@ -245,7 +245,7 @@ final class CacheRoutes {
             before[last]--;
             before[last + 1] = (byte) 0xFF;
         }
-        return node.cacheLines(Bytes.wrap(before), 1).stream()
+        return node.internals().cacheLines(Bytes.wrap(before), 1).stream()
                 .anyMatch(line -> line.id().equals(Bytes.wrap(bytes)));
     }
 
@@ -268,7 +268,7 @@ final class CacheRoutes {
 
     private Pending<Response> lines(Request request) {
         int limit = Input.limit(request);
-        List<CacheLine> found = node.cacheLines(after(request), limit + 1);
+        List<CacheLine> found = node.internals().cacheLines(after(request), limit + 1);
         List<CacheLine> lines = found.subList(0, Math.min(limit, found.size()));
         Metrics.Cache stats = node.metrics().cache();
         return Pending.of(Response.ok(w -> {

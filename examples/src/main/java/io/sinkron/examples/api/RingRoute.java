@@ -3,7 +3,6 @@ package io.sinkron.examples.api;
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
-import io.sinkron.cluster.Ring;
 import io.sinkron.common.Limits;
 import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.http.Problem;
@@ -11,6 +10,7 @@ import io.sinkron.examples.http.ProblemException;
 import io.sinkron.examples.http.Request;
 import io.sinkron.examples.http.Response;
 import io.sinkron.examples.http.Router;
+import io.sinkron.machine.cluster.Ring;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
@@ -34,7 +34,7 @@ final class RingRoute {
         if (queue.isPresent() && key.isPresent()) {
             throw ProblemException.badRequest("key", "Only one of 'queue' and 'key' may be given");
         }
-        Ring ring = node.cluster().ring();
+        Ring ring = node.internals().ring();
         Optional<String> name = queue.or(() -> key);
         String part = queue.isPresent() ? "queue" : "key";
         if (name.isPresent() && name.get().isEmpty()) {

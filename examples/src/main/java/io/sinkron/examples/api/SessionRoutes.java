@@ -8,11 +8,11 @@ import io.sinkron.examples.http.Response;
 import io.sinkron.examples.http.Router;
 import io.sinkron.examples.json.JsonObject;
 import io.sinkron.examples.json.JsonWriter;
-import io.sinkron.lock.ClientSessions;
-import io.sinkron.lock.ClientSessions.ClientSession;
 import io.sinkron.lock.LockAdministration;
 import io.sinkron.lock.SessionStatus;
 import io.sinkron.logging.Log;
+import io.sinkron.service.ClientSessions;
+import io.sinkron.service.ClientSessions.ClientSession;
 import java.time.Duration;
 import java.util.List;
 

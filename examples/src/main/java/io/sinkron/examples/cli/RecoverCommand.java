@@ -34,8 +34,8 @@ final class RecoverCommand extends Subcommand {
     @Override
     public Integer call() throws IOException {
         boolean isWrite = spec.commandLine().getParseResult().hasMatchedOption(WRITE);
-        ClusterRecovery.Plan plan =
-                directory.use(disk -> isWrite ? ClusterRecovery.recover(disk) : ClusterRecovery.plan(disk));
+        ClusterRecovery.Plan plan = directory.use(
+                disk -> isWrite ? ClusterRecovery.recover(directory.path()) : ClusterRecovery.plan(directory.path()));
         print(plan, isWrite, out());
         return 0;
     }

@@ -5,8 +5,8 @@ import io.sinkron.CallOptions;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.cache.Durability;
-import io.sinkron.cache.LineState;
 import io.sinkron.cache.PutOptions;
+import io.sinkron.machine.cache.LineState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -64,10 +64,8 @@ final class CacheTour {
     }
 
     private SortedMap<NodeId, LineState> states() {
-        return Await.result(cluster.node(cluster.running().get(0))
-                        .cache()
-                        .lineStatesAsync(Bytes.utf8(key), CallOptions.DEFAULT))
-                .states();
+        Sinkron node = cluster.node(cluster.running().get(0));
+        return node.internals().lineStates(node.cache(), Bytes.utf8(key)).states();
     }
 
     private void row(String what, LineState... expected) {

@@ -32,7 +32,7 @@ final class ClusterTour {
                 isAgreed());
         var shares = new TreeMap<String, String>();
         cluster.node(cluster.running().get(0))
-                .cluster()
+                .internals()
                 .ring()
                 .shares()
                 .forEach((id, share) -> shares.put(id.value(), Math.round(share * 100) + " %"));

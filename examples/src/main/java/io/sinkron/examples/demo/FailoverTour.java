@@ -63,7 +63,7 @@ final class FailoverTour {
     private String ownedBy(Sinkron node, NodeId owner) {
         return IntStream.range(0, 10_000)
                 .mapToObj(i -> "journal-" + i + run)
-                .filter(name -> node.cluster().ring().owner(name).equals(owner))
+                .filter(name -> node.internals().ring().owner(name).equals(owner))
                 .findFirst()
                 .orElseThrow();
     }

@@ -38,7 +38,7 @@ final class QueueTour {
     }
 
     private void sendAndReceive() {
-        String owner = sender.cluster().ring().owner(name).value();
+        String owner = sender.internals().ring().owner(name).value();
         report.chapter(
                 "A queue, from any node to any node",
                 "Messages are sent through n1 and received through n3; the member that serves the queue is " + owner

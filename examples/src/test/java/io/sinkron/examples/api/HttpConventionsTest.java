@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
-import io.sinkron.cluster.Ring;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.RawConnection;
 import io.sinkron.examples.testkit.Specification;
+import io.sinkron.machine.cluster.Ring;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.ZonedDateTime;
@@ -91,7 +91,7 @@ class HttpConventionsTest {
         assertEquals(List.of("p+4"), listed("/cache?after=p+3&limit=1", "key"));
         for (String id : List.of("s+1", "s+2")) {
             nodes.library()
-                    .locks()
+                    .internals()
                     .clientSessions()
                     .openAsync(id, Duration.ofMinutes(1), "", CallOptions.DEFAULT)
                     .join();
@@ -101,7 +101,7 @@ class HttpConventionsTest {
 
     @Test
     void theRingNamesTheOwnerOfTheNameThatExists() {
-        Ring ring = nodes.library().cluster().ring();
+        Ring ring = nodes.library().internals().ring();
         String name = Stream.iterate("r+", text -> text + "r")
                 .filter(text -> !ring.owner(text).equals(ring.owner(text.replace('+', ' '))))
                 .findFirst()

@@ -60,7 +60,7 @@ class BackupTest {
 
     private static void enqueue(ServerNode node, String queue) throws Exception {
         node.sinkron()
-                .queues()
+                .internals()
                 .clientQueues()
                 .enqueueAsync(queue, List.of(Message.of(Bytes.utf8("hello"))), CallOptions.DEFAULT)
                 .toCompletableFuture()

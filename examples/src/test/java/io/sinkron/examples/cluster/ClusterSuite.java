@@ -16,7 +16,6 @@ import io.sinkron.Sinkron;
 import io.sinkron.UnavailableException;
 import io.sinkron.cache.Durability;
 import io.sinkron.cache.PutOptions;
-import io.sinkron.lock.ClientSessions.LockGrant;
 import io.sinkron.lock.LockAdministration.LockPage;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
@@ -27,6 +26,7 @@ import io.sinkron.machine.raft.RaftOptions;
 import io.sinkron.node.NodeLimits;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
+import io.sinkron.service.ClientSessions.LockGrant;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -171,9 +171,11 @@ abstract class ClusterSuite {
             writeThrough(node, "key-" + i, "value-" + i);
         }
         Sinkron first = cluster.node("n1");
-        String session = get(first.locks().clientSessions().openAsync(Duration.ofSeconds(60), "", CallOptions.DEFAULT))
+        String session = get(first.internals()
+                        .clientSessions()
+                        .openAsync(Duration.ofSeconds(60), "", CallOptions.DEFAULT))
                 .id();
-        LockGrant held = get(first.locks()
+        LockGrant held = get(first.internals()
                 .clientSessions()
                 .acquireAsync(session, LockRequest.exclusive("held"), CallOptions.DEFAULT));
 
@@ -187,7 +189,7 @@ abstract class ClusterSuite {
         Sinkron third = cluster.node("n3");
         try (LockSession rival = third.locks().openSession()) {
             assertTrue(rival.tryLock("held").isEmpty());
-            get(third.locks()
+            get(third.internals()
                     .clientSessions()
                     .releaseAsync(session, LockRequest.DEFAULT_OWNER, "held", held.token(), CallOptions.DEFAULT));
             assertTrue(rival.lock("held", SECOND).fencingToken() > held.token());
@@ -208,9 +210,11 @@ abstract class ClusterSuite {
             sent.add(name);
             busy.queue("jobs", Codec.utf8()).send(name + " " + "x".repeat(16 * KIB));
         }
-        String session = get(busy.locks().clientSessions().openAsync(Duration.ofSeconds(60), "", CallOptions.DEFAULT))
+        String session = get(busy.internals()
+                        .clientSessions()
+                        .openAsync(Duration.ofSeconds(60), "", CallOptions.DEFAULT))
                 .id();
-        LockGrant held = get(busy.locks()
+        LockGrant held = get(busy.internals()
                 .clientSessions()
                 .acquireAsync(session, LockRequest.exclusive("held"), CallOptions.DEFAULT));
 
@@ -239,7 +243,8 @@ abstract class ClusterSuite {
         try (LockSession session = node.locks().openSession()) {
             for (int i = 0; i < 20 * bound; i++) {
                 List<Message<Bytes>> one = List.of(Message.of(Bytes.utf8("job-" + i)));
-                messages.put("job-" + i, node.queues().clientQueues().enqueueAsync("jobs", one, CallOptions.DEFAULT));
+                messages.put(
+                        "job-" + i, node.internals().clientQueues().enqueueAsync("jobs", one, CallOptions.DEFAULT));
                 locks.put("lock-" + i, session.lockAsync(LockRequest.exclusive("lock-" + i)));
             }
             Set<String> sent = taken(messages, bound);
@@ -372,7 +377,7 @@ abstract class ClusterSuite {
                         for (int i = 0; !isOver.get(); i++) {
                             try {
                                 List<Message<Bytes>> job = List.of(Message.of(Bytes.utf8("job-" + i)));
-                                get(node.queues().clientQueues().enqueueAsync("jobs", job, PATIENT));
+                                get(node.internals().clientQueues().enqueueAsync("jobs", job, PATIENT));
                                 acknowledged.add("job-" + i);
                             } catch (Exception e) {
                                 failure = e;

@@ -4,7 +4,7 @@ import io.sinkron.NodeId;
 import io.sinkron.spi.LogStore;
 import io.sinkron.spi.Transport;
 import io.sinkron.transport.inmemory.InMemoryNetwork;
-import io.sinkron.transport.inmemory.SimulatedDisk;
+import io.sinkron.transport.inmemory.sim.disk.SimulatedDisk;
 import io.sinkron.wal.FileLogStore;
 import java.util.HashMap;
 import java.util.Map;

@@ -257,7 +257,7 @@ class DashboardTest {
                         "Math.max(...all('.reign').map(bar => bar.getBBox().width)) / all('.lane')[0].getBBox().width")
                 .asDouble();
         long ageMillis = System.currentTimeMillis()
-                - nodes.library().cluster().recentEvents().get(0).atMillis();
+                - nodes.library().internals().recentEvents().get(0).atMillis();
         assertTrue(share * Duration.ofMinutes(15).toMillis() < ageMillis + 30_000, "the bar has the share " + share);
     }
 

@@ -37,12 +37,12 @@ class MonitoringFilesTest {
         String served;
         try (Sinkron node = Sinkron.inMemory()) {
             Message<Bytes> message = Message.of(Bytes.utf8("hello"));
-            node.queues()
+            node.internals()
                     .clientQueues()
                     .enqueueAsync("mails", List.of(message), CallOptions.DEFAULT)
                     .toCompletableFuture()
                     .join();
-            node.locks().clientSessions().releaseAsync("nobody", "nobody", "a", 1, CallOptions.DEFAULT);
+            node.internals().clientSessions().releaseAsync("nobody", "nobody", "a", 1, CallOptions.DEFAULT);
             node.cache("prices", Codec.utf8(), Codec.utf8()).put("apple", "3");
             node.locks().scheduleUntilDone("billing", Schedule.every(Duration.ofMillis(100)), (due, lock) -> {
                 node.locks().jobs().pause("billing");

@@ -17,12 +17,12 @@ class JavaApiTest {
 
     @Test
     void exportedTypesShowOnlyExportedTypes() throws Exception {
-        // Sinkron.over is for the simulator, and hidden in the Javadoc.
+        // These two are for our own modules, and hidden in the Javadoc.
         assertEquals(
                 List.of(),
                 JavaApi.of(Path.of(".."))
                         .leaks()
-                        .filter(member -> !member.contains("Sinkron over("))
+                        .filter(member -> !member.contains("Sinkron over(") && !member.contains(" internals("))
                         .toList());
     }
 }

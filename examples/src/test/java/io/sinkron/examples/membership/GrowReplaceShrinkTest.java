@@ -3,7 +3,7 @@ package io.sinkron.examples.membership;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.sinkron.lock.ClientSessions.LockGrant;
+import io.sinkron.service.ClientSessions.LockGrant;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;

@@ -6,10 +6,10 @@ import io.sinkron.Refusal;
 import io.sinkron.Sinkron;
 import io.sinkron.SinkronException;
 import io.sinkron.cache.PutOptions;
-import io.sinkron.lock.ClientSessions.LockGrant;
 import io.sinkron.lock.LockRequest;
-import io.sinkron.queue.ClientQueues.ClientMessage;
 import io.sinkron.queue.Message;
+import io.sinkron.service.ClientQueues.ClientMessage;
+import io.sinkron.service.ClientSessions.LockGrant;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -147,19 +147,19 @@ final class MovingLoad {
     }
 
     String session() throws InterruptedException {
-        return call(node -> node.locks().clientSessions().openAsync(TTL, "", options()))
+        return call(node -> node.internals().clientSessions().openAsync(TTL, "", options()))
                 .id();
     }
 
     LockGrant acquire(String session, String lock, String key) throws InterruptedException {
         LockRequest request = LockRequest.exclusive(lock).maxWait(Duration.ofSeconds(20));
-        return call(node -> node.locks()
+        return call(node -> node.internals()
                 .clientSessions()
                 .acquireAsync(session, request, options().idempotent(key)));
     }
 
     void release(String session, String lock, long token, String key) throws InterruptedException {
-        call(node -> node.locks()
+        call(node -> node.internals()
                 .clientSessions()
                 .releaseAsync(
                         session,
@@ -187,7 +187,7 @@ final class MovingLoad {
             String body = String.format("m%06d", i);
             Message<Bytes> message = Message.of(Bytes.utf8(body)).deduplicationId(body);
             sent.add(body);
-            call(node -> node.queues().clientQueues().enqueueAsync(QUEUE, List.of(message), options()));
+            call(node -> node.internals().clientQueues().enqueueAsync(QUEUE, List.of(message), options()));
             Thread.sleep(2);
         }
     }
@@ -196,8 +196,8 @@ final class MovingLoad {
         Duration wait = untilEmpty ? VISIBILITY.plusSeconds(1) : Duration.ofMillis(200);
         while (untilEmpty || !isEnding) {
             long began = System.nanoTime();
-            List<ClientMessage> deliveries =
-                    call(node -> node.queues().clientQueues().dequeueAsync(QUEUE, 20, wait, VISIBILITY, "", options()));
+            List<ClientMessage> deliveries = call(
+                    node -> node.internals().clientQueues().dequeueAsync(QUEUE, 20, wait, VISIBILITY, "", options()));
             if (deliveries.isEmpty() && untilEmpty) {
                 return;
             }
@@ -210,7 +210,7 @@ final class MovingLoad {
                 Ack ack = acknowledged.get(body);
                 check(ack == null || ack.nanos() - began > 0, () -> body + " was delivered after its acknowledgement");
                 int acked = call(node ->
-                                node.queues().clientQueues().ackAsync(QUEUE, List.of(delivery.receipt()), options()))
+                                node.internals().clientQueues().ackAsync(QUEUE, List.of(delivery.receipt()), options()))
                         .count();
                 if (acked == 1) {
                     Ack other = acknowledged.put(body, new Ack(delivery.attempt(), System.nanoTime()));

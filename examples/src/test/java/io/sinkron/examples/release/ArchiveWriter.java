@@ -78,7 +78,8 @@ final class ArchiveWriter {
     }
 
     private static boolean hasSnapshot(Sinkron node) {
-        return node.cluster().recentEvents().stream().anyMatch(past -> past.event() instanceof NodeEvent.SnapshotTaken);
+        return node.internals().recentEvents().stream()
+                .anyMatch(past -> past.event() instanceof NodeEvent.SnapshotTaken);
     }
 
     private static void backUp(StoredCluster cluster, Path archive) throws Exception {

@@ -23,9 +23,8 @@ import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Two clients use every service and every kind of message between a client and its member. The arguments are a
- * member's address and a feature level. The program uses only the API up to that level, so it runs with the jars of
- * earlier releases too.
+ * Two clients use every service and every kind of message between a client and its member. The argument is a
+ * member's address.
  */
 final class ClientTour {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -33,18 +32,15 @@ final class ClientTour {
     private ClientTour() {}
 
     public static void main(String[] arguments) throws Exception {
-        int level = Integer.parseInt(arguments[1]);
         try (Sinkron first = connect(arguments[0]);
                 Sinkron second = connect(arguments[0])) {
             Properties facts = new Properties();
-            new Contents(first, "tour", facts).write(level);
+            new Contents(first, "tour", facts).write();
             new Contents(second, "tour", facts).check();
             waitForALock(first, second);
             consume(first, second);
             shareAKey(first, second);
-            if (level >= 5) {
-                meetTheQueueRulesOfLevelFive(first);
-            }
+            meetTheQueueRulesOfLevelFive(first);
             System.out.println("level " + first.cluster().status().level() + " by "
                     + Sinkron.class
                             .getProtectionDomain()

@@ -14,8 +14,6 @@ import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
-import io.sinkron.common.FeatureLevel;
-import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.ClusterSemaphore;
 import io.sinkron.lock.JobAdministration;
 import io.sinkron.lock.JobStatus;
@@ -26,8 +24,6 @@ import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockStatus;
 import io.sinkron.lock.LockTimeoutException;
 import io.sinkron.lock.Schedule;
-import io.sinkron.queue.ClientQueues;
-import io.sinkron.queue.ClientQueues.ClientMessage;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
@@ -37,6 +33,9 @@ import io.sinkron.queue.QueueFullException;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.queue.QueueStats;
 import io.sinkron.queue.QueuedMessage;
+import io.sinkron.service.ClientQueues;
+import io.sinkron.service.ClientQueues.ClientMessage;
+import io.sinkron.service.ClientSessions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +47,7 @@ import java.util.function.BooleanSupplier;
 
 /**
  * One of everything that a cluster can store. A release writes it, and the present code finds it. The writing methods
- * note what the cluster chose (tokens, receipts, versions) as facts. All methods use only the API of the latest release.
+ * note what the cluster chose (tokens, receipts, versions) as facts.
  */
 final class Contents {
     private static final Duration HOUR = Duration.ofHours(1);
@@ -74,30 +73,15 @@ final class Contents {
     }
 
     void write() throws Exception {
-        write(node.cluster().status().level());
-        note("counter", node.counters(stock()).add("counter", 41));
-    }
-
-    /** Writes the contents up to a feature level, with only the API of the release that introduced that level. */
-    void write(int level) throws Exception {
         writeLocks();
         writeQueues();
         writeCaches();
-        if (level >= FeatureLevel.V2) {
-            writeSecondLevel();
-        }
-        if (level >= FeatureLevel.V3) {
-            writeThirdLevel();
-        }
-        if (level >= FeatureLevel.V4) {
-            writeFourthLevel();
-        }
-        if (level >= FeatureLevel.V5) {
-            writeFifthLevel();
-        }
-        if (level >= FeatureLevel.V6) {
-            writeSixthLevel();
-        }
+        writeSecondLevel();
+        writeThirdLevel();
+        writeFourthLevel();
+        writeFifthLevel();
+        writeSixthLevel();
+        note("counter", node.counters(stock()).add("counter", 41));
     }
 
     /** Finds everything, and uses it up. */
@@ -135,7 +119,7 @@ final class Contents {
     }
 
     private void writeLocks() throws Exception {
-        ClientSessions sessions = node.locks().clientSessions();
+        ClientSessions sessions = node.internals().clientSessions();
         for (String session : List.of("first", "second")) {
             get(sessions.openAsync(prefix + session, HOUR, "label of " + session, OPTIONS));
         }
@@ -157,7 +141,7 @@ final class Contents {
     }
 
     private void checkLocks() throws Exception {
-        ClientSessions sessions = node.locks().clientSessions();
+        ClientSessions sessions = node.internals().clientSessions();
         assertEquals(
                 HOUR, get(sessions.keepAliveAsync(prefix + "second", OPTIONS)).timeToLive());
         LockStatus.Holder holder = status("held").holders().get(0);
@@ -184,7 +168,7 @@ final class Contents {
     }
 
     private long acquire(String session, LockRequest request, CallOptions options) throws Exception {
-        return get(node.locks().clientSessions().acquireAsync(prefix + session, request.owner("owner"), options))
+        return get(node.internals().clientSessions().acquireAsync(prefix + session, request.owner("owner"), options))
                 .token();
     }
 
@@ -193,7 +177,7 @@ final class Contents {
     }
 
     private void writeQueues() throws Exception {
-        ClientQueues client = node.queues().clientQueues();
+        ClientQueues client = node.internals().clientQueues();
         MessageQueue<String> jobs = queue("jobs");
         jobs.configure(SETTINGS.deadLetterQueue(prefix + "dead"));
         queue("dead").configure(SETTINGS.maxLength(1));
@@ -238,7 +222,7 @@ final class Contents {
         assertEquals(fact("keyed"), get(jobs.sendAsync(Message.of("group 2").group("g"), OPTIONS.idempotent("key"))));
         assertEquals(
                 1,
-                get(node.queues().clientQueues().ackAsync(prefix + "jobs", List.of(fact("receipt")), OPTIONS))
+                get(node.internals().clientQueues().ackAsync(prefix + "jobs", List.of(fact("receipt")), OPTIONS))
                         .count());
 
         assertEquals(Map.of("kind", "grüße"), take(jobs, "urgent").headers());
@@ -373,7 +357,7 @@ final class Contents {
     }
 
     private void checkFourthLevel() throws Exception {
-        ClientSessions sessions = node.locks().clientSessions();
+        ClientSessions sessions = node.internals().clientSessions();
         assertEquals(LockMode.EXCLUSIVE, status("upgraded").holders().get(0).mode());
         get(sessions.downgradeAsync(prefix + "first", "owner", prefix + "upgraded", number("upgraded"), OPTIONS));
         assertEquals(LockMode.SHARED, status("upgraded").holders().get(0).mode());

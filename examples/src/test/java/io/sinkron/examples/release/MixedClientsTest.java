@@ -12,11 +12,14 @@ import io.sinkron.examples.testkit.Program;
 import io.sinkron.examples.testkit.Release;
 import io.sinkron.queue.PurgeOptions;
 import java.io.File;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -32,6 +35,9 @@ class MixedClientsTest {
 
     @TempDir
     private Path folder;
+
+    @TempDir
+    private Path releasedTour;
 
     /** The first release had no clients. */
     static Stream<Release> olderReleasesWithClients() {
@@ -51,7 +57,7 @@ class MixedClientsTest {
         String jar = release.jar();
         assertEquals(
                 "level " + FeatureLevel.HIGHEST + " by " + jar,
-                tour(Program.PRESENT, jar + File.pathSeparator + PRESENT_CLASSES, release.level()));
+                tour(Program.PRESENT, withItsOwnTour(release), release.level()));
     }
 
     @Test
@@ -65,6 +71,22 @@ class MixedClientsTest {
     void presentClientsWorkWithMembersOfTheFormerClientVersion() throws Exception {
         String result = tour(Release.V0_4_0.code(), PRESENT_CLASSES, Release.V0_4_0.level());
         assertTrue(result.startsWith("level " + Release.V0_4_0.level() + " by "), result);
+    }
+
+    /** Returns a class path with a release's library and the tour of its commit, which calls that library's internals. */
+    private String withItsOwnTour(Release release) throws Exception {
+        String classPath = String.join(File.pathSeparator, release.jar(), releasedTour.toString(), PRESENT_CLASSES);
+        List<String> javac = new ArrayList<>(
+                List.of("-proc:none", "-encoding", "UTF-8", "-cp", classPath, "-d", releasedTour.toString()));
+        for (String name : List.of("ClientTour.java", "Contents.java")) {
+            String source = release.commit() + ":examples/src/test/java/io/sinkron/examples/release/" + name;
+            Process git = new ProcessBuilder("git", "show", source).start();
+            Files.copy(git.getInputStream(), releasedTour.resolve(name));
+            assertEquals(0, git.waitFor(), () -> "git can't show " + source);
+            javac.add(releasedTour.resolve(name).toString());
+        }
+        assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, javac.toArray(String[]::new)));
+        return classPath;
     }
 
     /** Returns the last line of a {@link ClientTour}, which names the cluster's level and the clients' code. */

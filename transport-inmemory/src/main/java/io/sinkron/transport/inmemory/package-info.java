@@ -1,7 +1,6 @@
 /**
  * Nodes that live in one process. {@link io.sinkron.transport.inmemory.InMemoryNetwork} joins several instances of Sinkron in one JVM, on
- * real threads, with switches that cut and drop; {@link io.sinkron.transport.inmemory.SimulatedDisk} is a directory in memory that a crash
- * robs of what was not forced. The deterministic simulator is in {@link io.sinkron.simulation}, the linearizability
+ * real threads, with switches that cut and drop. The deterministic simulator is in {@link io.sinkron.simulation}, the linearizability
  * checker in {@link io.sinkron.simulation.check}.
  */
 package io.sinkron.transport.inmemory;

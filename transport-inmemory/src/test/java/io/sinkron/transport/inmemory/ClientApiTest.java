@@ -140,7 +140,7 @@ class ClientApiTest {
                 pod.cluster().self().value().matches("x{45}-7[.][0-9a-f]{16}"),
                 pod.cluster().self()::value);
         assertEquals(member.cluster().members(), pod.cluster().members());
-        assertEquals(N1, pod.cluster().ring().owner("q"));
+        assertEquals(N1, pod.internals().ring().owner("q"));
         assertEquals(member.cluster().status().level(), pod.cluster().upgrade());
         assertEquals(77, pod.cluster().set("maxLocks", 77).get(Setting.MAX_LOCKS));
         assertTrue(assertThrows(BadRequestException.class, pod.cluster()::openBackup)

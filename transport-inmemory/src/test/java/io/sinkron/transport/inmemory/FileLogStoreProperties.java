@@ -1,5 +1,6 @@
 package io.sinkron.transport.inmemory;
 
+import io.sinkron.transport.inmemory.sim.disk.SimulatedDisk;
 import java.io.IOException;
 import java.util.List;
 import java.util.SplittableRandom;

@@ -11,6 +11,7 @@ import io.sinkron.Effort;
 import io.sinkron.spi.LogBatch;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.StoredSnapshot;
+import io.sinkron.transport.inmemory.sim.disk.SimulatedDisk;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;

@@ -3,6 +3,7 @@ package io.sinkron.transport.inmemory;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Effort;
+import io.sinkron.transport.inmemory.sim.disk.SimulatedDisk;
 import java.io.IOException;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;

@@ -14,6 +14,7 @@ import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
 import io.sinkron.spi.LogStore.NoRoomException;
 import io.sinkron.spi.StoredSnapshot.SnapshotSink;
+import io.sinkron.transport.inmemory.sim.disk.SimulatedDisk;
 import io.sinkron.wal.FileLogOptions;
 import io.sinkron.wal.FileLogStore;
 import java.io.IOException;

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
 import io.sinkron.spi.StoredSnapshot;
+import io.sinkron.transport.inmemory.sim.disk.SimulatedDisk;
 import io.sinkron.wal.DamagedLogException;
 import io.sinkron.wal.FileLogStore;
 import java.io.IOException;

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
 import io.sinkron.spi.contract.InMemory;
+import io.sinkron.transport.inmemory.sim.disk.SimulatedDisk;
 import io.sinkron.wal.DamagedLogException;
 import io.sinkron.wal.FileLogStore;
 import io.sinkron.wal.LogInspector;

@@ -10,6 +10,7 @@ import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore.NoRoomException;
 import io.sinkron.spi.StoredSnapshot;
 import io.sinkron.spi.contract.InMemory;
+import io.sinkron.transport.inmemory.sim.disk.SimulatedDisk;
 import io.sinkron.wal.FileLogOptions;
 import io.sinkron.wal.FileLogStore;
 import java.io.IOException;

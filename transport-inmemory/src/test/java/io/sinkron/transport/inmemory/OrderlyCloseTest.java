@@ -244,7 +244,7 @@ class OrderlyCloseTest {
         LockHandle others = nodes.get(1).locks().lock("others", Duration.ofSeconds(5));
         CompletableFuture<?> waiting =
                 node.locks().lockAsync(LockRequest.exclusive("others").maxWait(Duration.ofSeconds(60)));
-        CompletableFuture<?> receiving = node.queues()
+        CompletableFuture<?> receiving = node.internals()
                 .clientQueues()
                 .dequeueAsync("empty", 1, Duration.ofSeconds(30), Duration.ZERO, "", CallOptions.DEFAULT)
                 .toCompletableFuture();

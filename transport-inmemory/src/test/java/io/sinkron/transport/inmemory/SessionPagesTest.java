@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.sinkron.BadRequestException;
 import io.sinkron.CallOptions;
 import io.sinkron.Sinkron;
-import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.SessionStatus;
+import io.sinkron.service.ClientSessions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionException;
@@ -24,7 +24,7 @@ class SessionPagesTest {
     }
 
     private static ClientSessions openThree(Sinkron node) {
-        ClientSessions sessions = node.locks().clientSessions();
+        ClientSessions sessions = node.internals().clientSessions();
         List.of("c", "a", "b")
                 .forEach(id -> sessions.openAsync(id, Duration.ofMinutes(5), "", CallOptions.DEFAULT)
                         .join());

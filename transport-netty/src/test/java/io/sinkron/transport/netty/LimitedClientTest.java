@@ -159,7 +159,7 @@ class LimitedClientTest {
             assertRefused("all sessions", () -> client.locks().administration().sessions());
             assertRefused("the members", () -> client.cluster().remove("n2"));
             assertTrue(own.isValid());
-            assertTrue(client.cluster().recentEvents().stream()
+            assertTrue(client.internals().recentEvents().stream()
                     .noneMatch(past -> past.event() instanceof NodeEvent.Disconnected));
         }
     }

@@ -28,8 +28,8 @@ final class Coverage {
     private static final List<Record> DEFAULTS =
             List.of(QueueSettings.defaults(), Message.of(""), ConsumerOptions.defaults());
 
-    /** These do nothing to a queue. The calls of {@code ClientQueues} are those of a delivery, for other processes. */
-    private static final Set<String> NO_CALLS = Set.of("name", "clientQueues", "observeSends", "isRedelivered");
+    /** These do nothing to a queue. */
+    private static final Set<String> NO_CALLS = Set.of("name", "observeSends", "isRedelivered");
 
     private final Set<String> used = ConcurrentHashMap.newKeySet();
 

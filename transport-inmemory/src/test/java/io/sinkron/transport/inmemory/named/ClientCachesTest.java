@@ -10,11 +10,11 @@ import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.UnavailableException;
 import io.sinkron.cache.CacheConfig;
-import io.sinkron.cache.CacheLine;
 import io.sinkron.cache.CoherentCache;
-import io.sinkron.cache.LineState;
 import io.sinkron.cache.ReadMode;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.machine.cache.LineState;
+import io.sinkron.service.CacheLine;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import java.time.Duration;
@@ -55,7 +55,7 @@ class ClientCachesTest {
     }
 
     private List<String> keysAt(int node) {
-        return cluster.node(node).cacheLines(Bytes.EMPTY, 100).stream()
+        return cluster.node(node).internals().cacheLines(Bytes.EMPTY, 100).stream()
                 .map(line -> line.key().asUtf8())
                 .filter(key -> !key.isEmpty())
                 .toList();
@@ -78,7 +78,7 @@ class ClientCachesTest {
         assertEquals(List.of("a", "c", "d"), keysAt(client));
         assertEquals(
                 List.of(LineState.S),
-                cluster.node(client).cacheLines(Bytes.EMPTY, 100).stream()
+                cluster.node(client).internals().cacheLines(Bytes.EMPTY, 100).stream()
                         .map(CacheLine::state)
                         .distinct()
                         .toList());
@@ -87,7 +87,10 @@ class ClientCachesTest {
                 List.of(2L, 1L),
                 List.of(pages.statistics().localHits(), pages.statistics().evictions()));
         assertEquals(
-                3, cluster.call(client, () -> pages.lineStates("d")).states().size());
+                3,
+                cluster.call(client, () -> cluster.node(client).internals().lineStates(pages, "d"))
+                        .states()
+                        .size());
     }
 
     @Test

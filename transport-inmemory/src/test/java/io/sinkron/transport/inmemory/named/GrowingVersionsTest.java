@@ -124,7 +124,7 @@ class GrowingVersionsTest {
 
     private static int followerThatIsNoHomeOfTheDescriptor(SimulatedNodes three) {
         var cluster = three.node(0).cluster();
-        var home = cluster.ring().owner(CacheKeys.generationKey("prices"));
+        var home = three.node(0).internals().ring().owner(CacheKeys.generationKey("prices"));
         int index = 0;
         while (three.machine(index).id().equals(home)
                 || cluster.status()

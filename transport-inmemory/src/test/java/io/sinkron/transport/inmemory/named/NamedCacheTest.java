@@ -20,9 +20,9 @@ import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CacheStatistics;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.ComputeFailedException;
-import io.sinkron.cache.LineState;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.machine.cache.LineState;
 import io.sinkron.service.cache.CacheRefusal;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -134,8 +134,10 @@ class NamedCacheTest {
         }
     }
 
-    private static LineState lineState(CoherentCache<String, Long> cache, String key) {
-        return cache.lineStatesAsync(key, CallOptions.DEFAULT)
+    private LineState lineState(CoherentCache<String, Long> cache, String key) {
+        return three.node(1)
+                .internals()
+                .lineStatesAsync(cache, key, CallOptions.DEFAULT)
                 .toCompletableFuture()
                 .join()
                 .states()

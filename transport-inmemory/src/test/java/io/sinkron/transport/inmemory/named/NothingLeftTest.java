@@ -67,7 +67,7 @@ class NothingLeftTest {
         for (int node = 0; node < 3; node++) {
             assertEquals(
                     List.of(),
-                    three.node(node).cacheLines(Bytes.EMPTY, 100).stream()
+                    three.node(node).internals().cacheLines(Bytes.EMPTY, 100).stream()
                             .filter(line -> !line.key().isEmpty())
                             .toList());
         }
@@ -163,7 +163,7 @@ class NothingLeftTest {
             useNamesOnce(three);
             assertEquals(
                     List.of(),
-                    three.node(0).cacheLines(Bytes.EMPTY, 100).stream()
+                    three.node(0).internals().cacheLines(Bytes.EMPTY, 100).stream()
                             .filter(line -> !line.cache().equals("job-99"))
                             .toList());
             assertNothingAfterAMinute(three);

@@ -121,7 +121,7 @@ class OpeningTest {
     }
 
     private static long linesOf(String name) {
-        return three.node(0).cacheLines(CacheKeys.generationKey(name), 1_000).stream()
+        return three.node(0).internals().cacheLines(CacheKeys.generationKey(name), 1_000).stream()
                 .filter(line -> line.cache().equals(name))
                 .count();
     }

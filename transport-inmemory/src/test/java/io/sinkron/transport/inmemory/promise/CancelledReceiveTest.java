@@ -29,7 +29,7 @@ class CancelledReceiveTest {
             int member = isClient ? three.memberOf(worker) : worker;
             int owner = (member + 1) % 3;
             String name = Stream.iterate("q", shorter -> shorter + "q")
-                    .filter(each -> three.index(three.node(0).cluster().ring().owner(each)) == owner)
+                    .filter(each -> three.index(three.node(0).internals().ring().owner(each)) == owner)
                     .findFirst()
                     .orElseThrow();
             MessageQueue<String> atOwner = three.node(owner).queue(name, Codec.utf8());

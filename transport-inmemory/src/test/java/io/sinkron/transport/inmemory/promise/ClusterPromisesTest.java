@@ -197,7 +197,7 @@ class ClusterPromisesTest {
             assertEquals(1_000, cluster(node).settings().get(Setting.LEASE_MILLIS));
             assertEquals(
                     cluster(node).self().value().equals(odd) ? 1 : 0,
-                    cluster(node).recentEvents().stream()
+                    three.node(node).internals().recentEvents().stream()
                             .filter(past -> past.event() instanceof NodeEvent.SettingsDiffer)
                             .count());
         }

@@ -71,7 +71,7 @@ class FullPromisesTest {
         fill();
         three.pass(Duration.ofSeconds(1));
         for (int node = 0; node < 3; node++) {
-            List<StateUse> warnings = three.node(node).cluster().recentEvents().stream()
+            List<StateUse> warnings = three.node(node).internals().recentEvents().stream()
                     .flatMap(past -> past.event() instanceof NodeEvent.StateFilling filling
                             ? Stream.of(filling.use())
                             : Stream.empty())

@@ -66,7 +66,7 @@ class HandOverPromisesTest {
                 0, () -> three.node(0).locks().openSession(TIME_TO_LIVE, "").lock("report", Duration.ZERO));
         for (int round = 0; round < 3; round++) {
             if (isAnotherSessionDead) {
-                three.await(three.node(0).locks().clientSessions().openAsync(TIME_TO_LIVE, "", PATIENT));
+                three.await(three.node(0).internals().clientSessions().openAsync(TIME_TO_LIVE, "", PATIENT));
             }
             CompletableFuture<?> sent = blockLog(handOver());
             three.pass(TIME_TO_LIVE);
@@ -90,7 +90,7 @@ class HandOverPromisesTest {
                         .mapToObj(i -> three.node(0).locks().openSessionAsync(TIME_TO_LIVE, "device"))
                         .toList());
         sessions.forEach(three::await);
-        three.await(three.node(0).locks().clientSessions().openAsync(TIME_TO_LIVE, "", PATIENT));
+        three.await(three.node(0).internals().clientSessions().openAsync(TIME_TO_LIVE, "", PATIENT));
         for (int millis : new int[] {1_200, 100, 100, 1_200, 4_000}) {
             handOver();
             three.pass(Duration.ofMillis(millis));

@@ -364,9 +364,10 @@ class HealthPromisesTest {
         three.close();
         three = new SimulatedNodes(Memory.REPLICATED, SimulatedNodes::withExternalQueues);
         three.run(0, () -> cluster(0).set("maxSessions", 1));
-        three.await(locks(0).clientSessions().openAsync(Duration.ofMinutes(1), "", CallOptions.DEFAULT));
+        three.await(
+                three.node(0).internals().clientSessions().openAsync(Duration.ofMinutes(1), "", CallOptions.DEFAULT));
         three.store().away(true);
-        int owner = three.index(cluster(0).ring().owner("q"));
+        int owner = three.index(three.node(0).internals().ring().owner("q"));
         SinkronException ofQueue = assertThrows(
                 SinkronException.class,
                 () -> three.run(
@@ -384,8 +385,11 @@ class HealthPromisesTest {
         int to = (three.leader() + 2) % 3;
         String queue = IntStream.range(0, 100)
                 .mapToObj(i -> "q" + i)
-                .filter(name ->
-                        cluster(0).ring().owner(name).equals(three.host(to).id()))
+                .filter(name -> three.node(0)
+                        .internals()
+                        .ring()
+                        .owner(name)
+                        .equals(three.host(to).id()))
                 .findFirst()
                 .orElseThrow();
         three.network()
@@ -485,7 +489,8 @@ class HealthPromisesTest {
     void aRefusalAtALimitOfTheLockTableIsListedAtAllNodes() {
         int client = three.addClient();
         three.run(0, () -> cluster(0).set("maxSessions", 1));
-        three.await(locks(0).clientSessions().openAsync(Duration.ofMinutes(1), "", CallOptions.DEFAULT));
+        three.await(
+                three.node(0).internals().clientSessions().openAsync(Duration.ofMinutes(1), "", CallOptions.DEFAULT));
         assertThrows(
                 UnavailableException.class,
                 () -> three.run(client, () -> locks(client).lock("a", WAIT)));

@@ -79,7 +79,11 @@ class ListenerPromisesTest {
                 node,
                 () -> IntStream.range(0, 1_000)
                         .mapToObj(i -> "key-" + i)
-                        .filter(key -> three.index(pages.lineStates(key).home()) == leader)
+                        .filter(key -> three.index(three.node(node)
+                                        .internals()
+                                        .lineStates(pages, key)
+                                        .home())
+                                == leader)
                         .findFirst()
                         .orElseThrow());
     }

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
-import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.CycleStep;
 import io.sinkron.lock.DeadlockException;
 import io.sinkron.lock.LockAdministration;
@@ -20,6 +19,7 @@ import io.sinkron.lock.LockService;
 import io.sinkron.lock.LockStatus;
 import io.sinkron.lock.LockTimeoutException;
 import io.sinkron.lock.SessionStatus;
+import io.sinkron.service.ClientSessions;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.SimulatedHost.Stopped;
@@ -157,7 +157,7 @@ class LockPromisesTest {
     void aSessionLivesItsTimeAndLittleLonger(boolean losesLeader) {
         int leader = three.leader();
         int node = (leader + 1) % 3;
-        ClientSessions clients = locks(node).clientSessions();
+        ClientSessions clients = three.node(node).internals().clientSessions();
         String session = three.call(
                         node,
                         () -> clients.openAsync(TIME_TO_LIVE, "", CallOptions.DEFAULT)

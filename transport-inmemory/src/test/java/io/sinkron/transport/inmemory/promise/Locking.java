@@ -1,9 +1,6 @@
 package io.sinkron.transport.inmemory.promise;
 
 import io.sinkron.CallOptions;
-import io.sinkron.lock.ClientSessions;
-import io.sinkron.lock.ClientSessions.ClientSession;
-import io.sinkron.lock.ClientSessions.LockGrant;
 import io.sinkron.lock.ClusterSemaphore;
 import io.sinkron.lock.LeaderElection;
 import io.sinkron.lock.LeaderElection.Term;
@@ -15,6 +12,9 @@ import io.sinkron.lock.LockSession;
 import io.sinkron.lock.LockStatus;
 import io.sinkron.lock.NotHolderException;
 import io.sinkron.lock.SessionStatus;
+import io.sinkron.service.ClientSessions;
+import io.sinkron.service.ClientSessions.ClientSession;
+import io.sinkron.service.ClientSessions.LockGrant;
 import io.sinkron.transport.inmemory.promise.Holds.Hold;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -310,7 +310,7 @@ final class Locking implements Activity {
 
     /** Takes and releases a lock for a client of a server, which repeats its calls with their keys. */
     private void serveClient(Caller caller) {
-        ClientSessions clients = caller.node().locks().clientSessions();
+        ClientSessions clients = caller.node().internals().clientSessions();
         Ending<ClientSession> opened =
                 caller.await(Duration.ZERO, caller.options(), options -> clients.openAsync(TIME_TO_LIVE, "", options));
         if (!opened.isDone()) {
@@ -368,7 +368,9 @@ final class Locking implements Activity {
             var locks = caller.node().locks();
             for (SessionStatus session : locks.administration().sessions()) {
                 if (session.ttlMillis() > TIME_TO_LIVE.toMillis()) {
-                    locks.clientSessions()
+                    caller.node()
+                            .internals()
+                            .clientSessions()
                             .closeAsync(session.session(), CallOptions.DEFAULT)
                             .get();
                 }

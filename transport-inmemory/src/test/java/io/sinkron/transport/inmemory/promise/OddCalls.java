@@ -8,16 +8,16 @@ import io.sinkron.cache.BulkResult;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.common.XxHash64;
-import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.ClusterSemaphore;
 import io.sinkron.lock.LockAdministration;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockService;
 import io.sinkron.lock.LockSession;
-import io.sinkron.queue.ClientQueues;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueService;
+import io.sinkron.service.ClientQueues;
+import io.sinkron.service.ClientSessions;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -79,9 +79,9 @@ final class OddCalls implements Activity {
         switch (caller.random().nextInt(11)) {
             case 0, 1 -> call(caller, LockService.class, node.locks());
             case 2 -> call(caller, LockAdministration.class, node.locks().administration());
-            case 3 -> call(caller, ClientSessions.class, node.locks().clientSessions());
+            case 3 -> call(caller, ClientSessions.class, node.internals().clientSessions());
             case 4 -> call(caller, QueueService.class, node.queues());
-            case 5 -> call(caller, ClientQueues.class, node.queues().clientQueues());
+            case 5 -> call(caller, ClientQueues.class, node.internals().clientQueues());
             case 6, 7, 8 -> call(caller, MessageQueue.class, node.queue(name.text(), Codec.utf8()));
             default -> {
                 String cache = name.text();

@@ -11,7 +11,6 @@ import io.sinkron.Codec;
 import io.sinkron.SinkronException;
 import io.sinkron.UnavailableException;
 import io.sinkron.lock.LockSession;
-import io.sinkron.queue.ClientQueues.ClientMessage;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
@@ -20,6 +19,7 @@ import io.sinkron.queue.QueueService;
 import io.sinkron.queue.QueueService.QueuePage;
 import io.sinkron.queue.QueueService.QueueStatus;
 import io.sinkron.queue.QueueSettings;
+import io.sinkron.service.ClientQueues.ClientMessage;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.SimulatedHost.Stopped;
@@ -133,7 +133,7 @@ class QueuePromisesTest {
     private boolean receiveAndLoseTheSession() throws Exception {
         try (LockSession session = three.node(1).locks().openSession()) {
             List<ClientMessage> messages = three.node(1)
-                    .queues()
+                    .internals()
                     .clientQueues()
                     .dequeueAsync("q", 1, Duration.ofMillis(500), Duration.ZERO, session.id(), CallOptions.DEFAULT)
                     .get();

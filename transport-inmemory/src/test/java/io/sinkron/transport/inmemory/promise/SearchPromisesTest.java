@@ -66,7 +66,7 @@ class SearchPromisesTest {
     }
 
     private long connects(int client) {
-        return cluster.node(client).cluster().recentEvents().stream()
+        return cluster.node(client).internals().recentEvents().stream()
                 .filter(past -> past.event() instanceof NodeEvent.Connected)
                 .count();
     }

@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
 import io.sinkron.Effort;
-import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.SessionStatus;
+import io.sinkron.service.ClientSessions;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.SeededRandom;
@@ -42,7 +42,7 @@ class SessionPromisesTest {
     }
 
     private ClientSessions sessions(int node) {
-        return three.node(node).locks().clientSessions();
+        return three.node(node).internals().clientSessions();
     }
 
     private String open() {

@@ -74,7 +74,7 @@ class SlowLinkPromisesTest {
     }
 
     private long lostConnections() {
-        return cluster.node(client).cluster().recentEvents().stream()
+        return cluster.node(client).internals().recentEvents().stream()
                 .filter(past -> past.event() instanceof NodeEvent.Disconnected)
                 .count();
     }

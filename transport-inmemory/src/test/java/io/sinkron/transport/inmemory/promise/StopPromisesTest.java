@@ -14,8 +14,8 @@ import io.sinkron.UnavailableException;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.Durability;
 import io.sinkron.cache.PutOptions;
-import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.LockRequest;
+import io.sinkron.service.ClientSessions;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import java.time.Duration;
@@ -82,7 +82,7 @@ class StopPromisesTest {
     @Test
     void ownLocksAreFreeClientsSessionsGoOnAndWaitsEnd() {
         Sinkron node = three.node(0);
-        ClientSessions clients = node.locks().clientSessions();
+        ClientSessions clients = node.internals().clientSessions();
         three.run(0, () -> node.locks().lock("own", LONG));
         three.run(0, () -> {
             String session =
@@ -100,7 +100,7 @@ class StopPromisesTest {
                                 .join()),
                 three.begin(
                         0,
-                        () -> node.queues()
+                        () -> node.internals()
                                 .clientQueues()
                                 .dequeueAsync("q", 1, LONG, Duration.ZERO, "", CallOptions.DEFAULT)
                                 .join()));

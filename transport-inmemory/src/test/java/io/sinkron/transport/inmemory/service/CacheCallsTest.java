@@ -32,13 +32,11 @@ import io.sinkron.cache.CacheClosedException;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CacheEvent;
-import io.sinkron.cache.CacheLine;
 import io.sinkron.cache.CacheMismatchException;
 import io.sinkron.cache.CacheStatistics;
 import io.sinkron.cache.CacheWriter;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.ComputeFailedException;
-import io.sinkron.cache.LineState;
 import io.sinkron.cache.LoadFailedException;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cache.WriterFailedException;
@@ -56,9 +54,11 @@ import io.sinkron.machine.cache.CacheRequest.Put;
 import io.sinkron.machine.cache.CacheRequest.Sweep;
 import io.sinkron.machine.cache.CacheRequest.Unclaim;
 import io.sinkron.machine.cache.CacheRequest.Update;
+import io.sinkron.machine.cache.LineState;
 import io.sinkron.machine.cache.Versions;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.node.Call;
+import io.sinkron.service.CacheLine;
 import io.sinkron.transport.inmemory.service.InterceptedNode.Rule;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -159,7 +159,7 @@ class CacheCallsTest {
                         () -> cache.getEntry("k"),
                         () -> cache.getIfLocal("k"),
                         () -> cache.get("k", key -> ""),
-                        () -> cache.lineState("k"),
+                        () -> node.sinkron.internals().lineState(cache, "k"),
                         () -> cache.listen(event -> {}),
                         () -> cache.put("k", ""))
                 .forEach(call -> assertThrows(CacheClosedException.class, call));
@@ -559,11 +559,16 @@ class CacheCallsTest {
         assertEquals(3, cache.getAll(List.of("a", "b", "c")).results().size());
         assertEquals(new CacheStatistics(7, 7, 0, 0, 0, 0, 0, 0, 0, 3, 0), cache.statistics());
         assertEquals(
-                List.of(true, true), List.of(cache.lineState("a") != LineState.I, cache.lineState("z") == LineState.I));
-        assertEquals(cache.lineState("a"), cache.lineStates("a").states().get(NodeId.of("n1")));
+                List.of(true, true),
+                List.of(
+                        node.sinkron.internals().lineState(cache, "a") != LineState.I,
+                        node.sinkron.internals().lineState(cache, "z") == LineState.I));
+        assertEquals(
+                node.sinkron.internals().lineState(cache, "a"),
+                node.sinkron.internals().lineStates(cache, "a").states().get(NodeId.of("n1")));
         assertEquals(
                 List.of("c"),
-                node.sinkron.cacheLines(Bytes.EMPTY, 1).stream()
+                node.sinkron.internals().cacheLines(Bytes.EMPTY, 1).stream()
                         .map(CacheLine::cache)
                         .toList());
         assertEquals(
@@ -577,7 +582,7 @@ class CacheCallsTest {
                 open(options -> options.maxEntries(1).loader(key -> "loaded"));
         cache.put("a", "1");
         cache.put("b", "2");
-        node.until(() -> cache.lineState("a") == LineState.I);
+        node.until(() -> node.sinkron.internals().lineState(cache, "a") == LineState.I);
         assertEquals(Optional.of("1"), cache.get("a"));
         node.answer(Claim.class, new CacheAnswer.Outdated()).once();
         assertEquals(Optional.of("loaded"), cache.get("c"));

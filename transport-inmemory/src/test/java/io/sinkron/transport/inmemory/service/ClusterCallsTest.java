@@ -83,8 +83,8 @@ class ClusterCallsTest {
                 .contains("maxLocks"));
         assertThrows(BadRequestException.class, () -> cluster.set("maxLocks", 0));
         assertEquals(FeatureLevel.HIGHEST, cluster.upgrade());
-        assertSame(cluster.ring(), cluster.ring());
-        assertEquals(cluster.self(), cluster.ring().owner("any"));
+        assertSame(node.sinkron.internals().ring(), node.sinkron.internals().ring());
+        assertEquals(cluster.self(), node.sinkron.internals().ring().owner("any"));
     }
 
     @Test

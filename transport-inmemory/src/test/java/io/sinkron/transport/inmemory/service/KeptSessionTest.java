@@ -151,7 +151,7 @@ class KeptSessionTest {
         node.hideLosses();
         LockSession session = locks.openSession();
         CompletableFuture<Long> loss = lossOf(session.lock(A));
-        node.await(locks.clientSessions().closeAsync(session.id(), DEFAULT));
+        node.await(node.sinkron.internals().clientSessions().closeAsync(session.id(), DEFAULT));
         if (isOfAcquire) {
             assertThrows(SessionExpiredException.class, () -> session.tryLock("b"));
         }
@@ -363,10 +363,10 @@ class KeptSessionTest {
                 assertThrows(NotHolderException.class, () -> locks.lock(A))
                         .refusal()
                         .code());
-        locks.clientSessions().giveBack(grant);
+        node.sinkron.internals().clientSessions().giveBack(grant);
         CompletableFuture<LockHandle> again = locks.lockAsync(A);
         CompletableFuture<Long> loss = lossOf(node.await(again));
-        locks.clientSessions().giveBack(again);
+        node.sinkron.internals().clientSessions().giveBack(again);
         assertAbout(node.millis(), node.await(loss));
     }
 

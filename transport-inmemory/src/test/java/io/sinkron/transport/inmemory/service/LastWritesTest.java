@@ -255,7 +255,7 @@ class LastWritesTest {
         three.addClient();
         three.pass(ofSeconds(2));
         three.store().away(true);
-        int owner = three.index(three.node(0).cluster().ring().owner("q"));
+        int owner = three.index(three.node(0).internals().ring().owner("q"));
         Sinkron node = three.node(owner);
         var unused = three.call(owner, () -> sendEveryKind(owner));
         three.until(() -> !node.cluster().isReady(ServiceKind.QUEUES));

@@ -16,8 +16,6 @@ import io.sinkron.IdempotencyMismatchException;
 import io.sinkron.IndeterminateException;
 import io.sinkron.Refusal;
 import io.sinkron.UnavailableException;
-import io.sinkron.lock.ClientSessions;
-import io.sinkron.lock.ClientSessions.LockGrant;
 import io.sinkron.lock.ClusterSemaphore;
 import io.sinkron.lock.LockAdministration;
 import io.sinkron.lock.LockHandle;
@@ -34,6 +32,8 @@ import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.machine.lock.LockCommand.Acquire;
 import io.sinkron.machine.lock.LockCommand.AcquireAll;
 import io.sinkron.node.Call;
+import io.sinkron.service.ClientSessions;
+import io.sinkron.service.ClientSessions.LockGrant;
 import io.sinkron.transport.inmemory.service.InterceptedNode.Rule;
 import java.time.Duration;
 import java.util.List;
@@ -53,7 +53,7 @@ class LockCallsTest {
     private final InterceptedNode node = new InterceptedNode();
 
     private final LockService locks = node.sinkron.locks();
-    private final ClientSessions sessions = locks.clientSessions();
+    private final ClientSessions sessions = node.sinkron.internals().clientSessions();
     private final LockAdministration administration = locks.administration();
 
     private String open() {

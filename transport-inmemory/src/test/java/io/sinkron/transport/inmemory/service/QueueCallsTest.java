@@ -24,9 +24,6 @@ import io.sinkron.machine.queue.QueueReply;
 import io.sinkron.machine.queue.QueueRequest;
 import io.sinkron.machine.queue.QueueRequest.Dequeue;
 import io.sinkron.node.Call;
-import io.sinkron.queue.ClientQueues;
-import io.sinkron.queue.ClientQueues.ClientMessage;
-import io.sinkron.queue.ClientQueues.Settled;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
@@ -34,6 +31,9 @@ import io.sinkron.queue.MessageState;
 import io.sinkron.queue.QueueService;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.queue.QueuedMessage;
+import io.sinkron.service.ClientQueues;
+import io.sinkron.service.ClientQueues.ClientMessage;
+import io.sinkron.service.ClientQueues.Settled;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueInfo;
 import io.sinkron.spi.QueueOp;
@@ -59,7 +59,7 @@ class QueueCallsTest {
     private final InterceptedNode node = new InterceptedNode();
 
     private final QueueService queues = node.sinkron.queues();
-    private final ClientQueues raw = queues.clientQueues();
+    private final ClientQueues raw = node.sinkron.internals().clientQueues();
     private final MessageQueue<String> queue = node.sinkron.queue("q", Codec.utf8());
 
     private List<String> receive() {

@@ -8,10 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.CallOptions;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.NodeStatus;
-import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.LockService;
 import io.sinkron.machine.raft.RaftOptions;
 import io.sinkron.node.NodeOptions;
+import io.sinkron.service.ClientSessions;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
 import java.time.Duration;
@@ -216,7 +216,7 @@ class EarlyElectionTest {
     }
 
     private String open(int node) {
-        ClientSessions sessions = locks(node).clientSessions();
+        ClientSessions sessions = nodes.node(node).internals().clientSessions();
         return nodes.call(
                         node,
                         () -> sessions.openAsync(TIME_TO_LIVE, "", CallOptions.DEFAULT)
@@ -225,7 +225,8 @@ class EarlyElectionTest {
     }
 
     private String keepAlive(int node, String session) throws Exception {
-        return locks(node)
+        return nodes.node(node)
+                .internals()
                 .clientSessions()
                 .keepAliveAsync(session, CallOptions.DEFAULT)
                 .get()

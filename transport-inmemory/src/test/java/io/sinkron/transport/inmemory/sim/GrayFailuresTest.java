@@ -13,10 +13,10 @@ import io.sinkron.NodeId;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cluster.ClusterService;
 import io.sinkron.cluster.NodeStatus;
-import io.sinkron.cluster.Ring;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.common.Limits;
 import io.sinkron.lock.LockHandle;
+import io.sinkron.machine.cluster.Ring;
 import io.sinkron.node.NodeOptions;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.spi.Message;
@@ -68,7 +68,7 @@ class GrayFailuresTest {
         three.run(0, () -> cluster(0).transferLeadership("n1"));
         pass(3);
         before = status();
-        ring = cluster(0).ring();
+        ring = three.node(0).internals().ring();
     }
 
     @AfterEach

@@ -11,11 +11,11 @@ import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.Durability;
 import io.sinkron.cache.PutOptions;
-import io.sinkron.cluster.Ring;
 import io.sinkron.cluster.Setting;
 import io.sinkron.machine.cache.CacheAnswer;
 import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.cluster.ClusterMessage;
+import io.sinkron.machine.cluster.Ring;
 import io.sinkron.machine.raft.RaftMessage;
 import io.sinkron.node.Call;
 import io.sinkron.node.NodeOptions;
@@ -96,8 +96,11 @@ class LocalReadsTest implements WorldObserver {
                 reader,
                 () -> IntStream.range(0, 1_000)
                         .mapToObj(i -> "k" + i)
-                        .filter(name ->
-                                cluster.index(cache(reader).lineStates(name).home()) == node)
+                        .filter(name -> cluster.index(cluster.node(reader)
+                                        .internals()
+                                        .lineStates(cache(reader), name)
+                                        .home())
+                                == node)
                         .findFirst()
                         .orElseThrow());
     }
@@ -213,7 +216,7 @@ class LocalReadsTest implements WorldObserver {
     private Bytes lineAt(int first, int second) {
         List<NodeId> nodes =
                 List.of(cluster.host(first).id(), cluster.host(second).id());
-        Ring ring = cluster.node(leader).cluster().ring();
+        Ring ring = cluster.node(leader).internals().ring();
         return IntStream.range(0, 1_000)
                 .mapToObj(i -> Bytes.utf8("k" + i))
                 .filter(line -> ring.preference(line, 2).equals(nodes))

@@ -12,7 +12,6 @@ import io.sinkron.CancelledException;
 import io.sinkron.Codec;
 import io.sinkron.Refusal.Effect;
 import io.sinkron.Sinkron;
-import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.LeaderElection;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
@@ -22,6 +21,7 @@ import io.sinkron.lock.LockTimeoutException;
 import io.sinkron.lock.NotHolderException;
 import io.sinkron.lock.SessionExpiredException;
 import io.sinkron.queue.MessageQueue;
+import io.sinkron.service.ClientSessions;
 import io.sinkron.transport.inmemory.sim.fault.Faults;
 import io.sinkron.transport.inmemory.sim.workload.ApplicationWorkload;
 import io.sinkron.transport.inmemory.sim.workload.Environment;
@@ -253,7 +253,8 @@ class LockHoldersTest {
             LockHandle lock = session.lock("a", SOON);
             lock.onLost(() -> story.add("told"));
             CompletableFuture<Void> over = session.whenOver();
-            locks(0).clientSessions()
+            node(0).internals()
+                    .clientSessions()
                     .closeAsync(session.id(), CallOptions.DEFAULT)
                     .join();
             sleep(SECOND);
@@ -273,12 +274,14 @@ class LockHoldersTest {
         play(1, () -> {
             LockSession session = locks(0).openSession();
             LockHandle lock = session.lock(LockRequest.exclusive("a").owner("me"));
-            locks(0).clientSessions()
+            node(0).internals()
+                    .clientSessions()
                     .releaseAsync(session.id(), "me", "a", lock.fencingToken(), CallOptions.DEFAULT)
                     .join();
             assertFalse(lock.isValid());
             LockHandle writer = session.lock(LockRequest.exclusive("b").owner("me"));
-            locks(0).clientSessions()
+            node(0).internals()
+                    .clientSessions()
                     .downgradeAsync(session.id(), "me", "b", writer.fencingToken(), CallOptions.DEFAULT)
                     .join();
             assertFalse(writer.isValid());
@@ -312,7 +315,10 @@ class LockHoldersTest {
             Lock lock = locks(0).asLock("account");
             lock.lock();
             String session = locks(0).administration().sessions().get(0).session();
-            locks(0).clientSessions().closeAsync(session, CallOptions.DEFAULT).join();
+            node(0).internals()
+                    .clientSessions()
+                    .closeAsync(session, CallOptions.DEFAULT)
+                    .join();
             assertThrows(NotHolderException.class, lock::lock);
             assertThrows(NotHolderException.class, lock::tryLock);
             assertThrows(NotHolderException.class, lock::unlock);
@@ -362,7 +368,7 @@ class LockHoldersTest {
     @Test
     void aClientsRequestWithAMinimumHoldIsNeverReentrant() {
         play(1, () -> {
-            ClientSessions clients = locks(0).clientSessions();
+            ClientSessions clients = node(0).internals().clientSessions();
             String session =
                     clients.openAsync(SOON, "", CallOptions.DEFAULT).join().id();
             clients.acquireAsync(session, JOB, CallOptions.DEFAULT).join();
@@ -423,7 +429,7 @@ class LockHoldersTest {
     @Test
     void aSessionWhoseOpeningIsGivenUpIsClosedUnlessItExisted() {
         play(1, () -> {
-            ClientSessions clients = locks(0).clientSessions();
+            ClientSessions clients = node(0).internals().clientSessions();
             clients.openAsync("in use", SOON, "", CallOptions.DEFAULT).join();
             clients.acquireAsync("in use", JOB, CallOptions.DEFAULT).join();
             clients.openAsync("in use", SOON, "", CallOptions.DEFAULT).cancel(false);
@@ -480,7 +486,7 @@ class LockHoldersTest {
     void aReceiveThatIsCancelledWhileItsSessionIsLookedUpEndsOnce() {
         play(3, () -> {
             for (int i = 0; i < 3; i++) {
-                CompletableFuture<?> receive = node(i).queues()
+                CompletableFuture<?> receive = node(i).internals()
                         .clientQueues()
                         .dequeueAsync("jobs", 1, SOON, Duration.ZERO, "unknown session", CallOptions.DEFAULT);
                 assertTrue(receive.cancel(false));

@@ -6,9 +6,9 @@ import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.NodeId;
 import io.sinkron.cache.CoherentCache;
-import io.sinkron.lock.ClientSessions;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.queue.MessageQueue;
+import io.sinkron.service.ClientSessions;
 import io.sinkron.spi.Message;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Code;
 import io.sinkron.transport.inmemory.sim.world.WorldObserver;
@@ -71,7 +71,7 @@ class MessageCountsTest {
 
     @Test
     void aLockAndItsReleaseByToken() {
-        ClientSessions sessions = three.node(follower).locks().clientSessions();
+        ClientSessions sessions = three.node(follower).internals().clientSessions();
         String session = three.await(sessions.openAsync(Duration.ofMinutes(1), "", CallOptions.DEFAULT))
                 .id();
         assertEquals(12, messages(follower, () -> {

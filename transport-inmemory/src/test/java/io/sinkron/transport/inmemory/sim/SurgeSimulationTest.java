@@ -231,7 +231,7 @@ class SurgeSimulationTest {
                 case REMOVE -> cache.removeAsync(key, CallOptions.DEFAULT);
                 case MISS -> cache.getAsync(key, CallOptions.DEFAULT);
                 case SESSION ->
-                    node.locks()
+                    node.internals()
                             .clientSessions()
                             .openAsync(Duration.ofSeconds(5), "x".repeat(100), CallOptions.DEFAULT);
             };

@@ -9,7 +9,7 @@ import io.sinkron.machine.raft.ConfigurationFormat;
 import io.sinkron.spi.HardState;
 import io.sinkron.spi.LogBatch;
 import io.sinkron.spi.LogEntry;
-import io.sinkron.transport.inmemory.SimulatedDisk;
+import io.sinkron.transport.inmemory.sim.disk.SimulatedDisk;
 import io.sinkron.wal.FileLogOptions;
 import io.sinkron.wal.FileLogStore;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.sinkron.transport.inmemory.sim.world;
 
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
-import io.sinkron.transport.inmemory.SimulatedDisk;
+import io.sinkron.transport.inmemory.sim.disk.SimulatedDisk;
 import io.sinkron.wal.DamagedLogException;
 import io.sinkron.wal.FileLogOptions;
 import io.sinkron.wal.FileLogStore;

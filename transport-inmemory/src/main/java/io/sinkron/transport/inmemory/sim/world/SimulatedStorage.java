@@ -2,13 +2,13 @@ package io.sinkron.transport.inmemory.sim.world;
 
 import io.sinkron.NodeId;
 import io.sinkron.machine.raft.RaftEffects;
+import io.sinkron.snapshot.SnapshotStep;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
 import io.sinkron.spi.LogStore.NoRoomException;
 import io.sinkron.spi.SnapshotContent;
-import io.sinkron.spi.SnapshotStep;
-import io.sinkron.transport.inmemory.SimulatedDisk;
-import io.sinkron.transport.inmemory.SimulatedDisk.ForceFailure;
+import io.sinkron.transport.inmemory.sim.disk.SimulatedDisk;
+import io.sinkron.transport.inmemory.sim.disk.SimulatedDisk.ForceFailure;
 import io.sinkron.wal.FileLogOptions;
 import io.sinkron.wal.FileLogStore;
 import io.sinkron.wal.LogInspector;

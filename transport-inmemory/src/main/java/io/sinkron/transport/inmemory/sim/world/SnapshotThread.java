@@ -2,7 +2,7 @@ package io.sinkron.transport.inmemory.sim.world;
 
 import io.sinkron.node.state.SnapshotResult;
 import io.sinkron.node.state.SnapshotTask;
-import io.sinkron.spi.SnapshotStep;
+import io.sinkron.snapshot.SnapshotStep;
 import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -2,8 +2,8 @@ package io.sinkron.transport.inmemory.sim.invariant;
 
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
-import io.sinkron.cache.LineState;
 import io.sinkron.common.CacheKeys;
+import io.sinkron.machine.cache.LineState;
 import io.sinkron.machine.cache.LineTable.LineInfo;
 import io.sinkron.node.core.Node;
 import io.sinkron.transport.inmemory.sim.world.SimulatedNode;

@@ -1,4 +1,6 @@
-package io.sinkron.spi;
+package io.sinkron.runtime;
+
+import org.jspecify.annotations.NullMarked;
 
 /**
  * Decides when an adapter gives up a connection to its store, and when it makes the next one.
@@ -9,6 +11,7 @@ package io.sinkron.spi;
  *
  * <p>Pure: the simulator's store uses it as the real ones do. Times are nanoseconds of a monotonic clock. Not thread-safe.
  */
+@NullMarked
 public final class Reconnection {
     /** The second pause between two attempts; the first attempt comes at once, and the pauses double. */
     public static final long FIRST_PAUSE_NANOS = 10_000_000;
@@ -78,7 +81,7 @@ public final class Reconnection {
      * @return nanoseconds, from 0 to {@link #MAX_PAUSE_NANOS}
      */
     public long nextPause() {
-        long pause = attempts == 0 ? 0 : Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS << attempts - 1);
+        long pause = attempts == 0 ? 0 : Math.min(MAX_PAUSE_NANOS, FIRST_PAUSE_NANOS << (attempts - 1));
         attempts = Math.min(attempts + 1, MAX_DOUBLINGS + 1);
         return pause;
     }

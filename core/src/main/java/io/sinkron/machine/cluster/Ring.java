@@ -1,7 +1,9 @@
-package io.sinkron.cluster;
+package io.sinkron.machine.cluster;
 
 import io.sinkron.Bytes;
 import io.sinkron.NodeId;
+import io.sinkron.cluster.Member;
+import io.sinkron.cluster.View;
 import io.sinkron.common.XxHash64;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -9,6 +11,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * Maps each queue and cache key to its owner: consistent hashing with virtual nodes (D. Karger et al., "Consistent Hashing and Random Trees", STOC 1997).
@@ -23,11 +26,8 @@ import java.util.TreeMap;
  * at its own points only.
  *
  * <p>Immutable and thread-safe. Building takes O(p log p) for p points, a look-up O(log p).
- *
- * <p>Internal: the nodes share their work with this type. Applications read {@link ClusterService#members}.
- *
- * @hidden
  */
+@NullMarked
 public final class Ring {
     /** Points of a member per unit of its weight. */
     public static final int POINTS_PER_WEIGHT = 256;

@@ -1,4 +1,4 @@
-package io.sinkron.transport.inmemory;
+package io.sinkron.transport.inmemory.sim.disk;
 
 import java.io.IOException;
 import java.util.Optional;

@@ -1,6 +1,6 @@
-package io.sinkron.transport.inmemory;
+package io.sinkron.transport.inmemory.sim.disk;
 
-import io.sinkron.spi.Disk;
+import io.sinkron.wal.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,9 +1,15 @@
-package io.sinkron.queue;
+package io.sinkron.service;
 
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.SinkronException;
 import io.sinkron.lock.SessionExpiredException;
+import io.sinkron.queue.Delivery;
+import io.sinkron.queue.Message;
+import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.MessageState;
+import io.sinkron.queue.QueueFullException;
+import io.sinkron.queue.QueueSettings;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -11,17 +17,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * Sends and receives messages for others: for the clients of a server that this process runs, such as an HTTP server. A client settles its deliveries by receipts, which are texts. Applications that send
  * and receive for themselves use a {@link MessageQueue}.
  *
  * <p>Every call ends by its timeout, and fails with a {@link SinkronException}. A call whose answer is lost is repeated until then, and has one effect. Thread-safe.
- *
- * <p>Internal: Sinkron's server is built on it.
- *
- * @hidden
  */
+@NullMarked
 public interface ClientQueues {
     /**
      * Stores messages, all or none; creates the queue if need be. With an idempotency key in the options, repeated calls store them once.
@@ -147,7 +151,6 @@ public interface ClientQueues {
      *
      * @param id the message's id
      * @param isDuplicate whether it was there before, by its deduplication id
-     * @hidden
      */
     record Stored(String id, boolean isDuplicate) {}
 
@@ -156,7 +159,6 @@ public interface ClientQueues {
      *
      * @param count how many deliveries were settled
      * @param stale the receipts that name no open delivery: it has timed out, or was settled before
-     * @hidden
      */
     record Settled(int count, List<String> stale) {
         /**
@@ -183,7 +185,6 @@ public interface ClientQueues {
      * @param failures how many of the deliveries before have failed
      * @param sentAtMillis when it was sent, in milliseconds since 1970 by the clock of the cluster or of the external store
      * @param visibleUntilMillis when this delivery ends by itself; for a delayed message, when it is due; otherwise 0
-     * @hidden
      */
     record ClientMessage(
             String id,

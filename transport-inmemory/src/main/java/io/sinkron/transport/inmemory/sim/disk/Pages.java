@@ -1,4 +1,4 @@
-package io.sinkron.transport.inmemory;
+package io.sinkron.transport.inmemory.sim.disk;
 
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -1,10 +1,10 @@
-package io.sinkron.spi;
+package io.sinkron.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.sinkron.spi.Reconnection.Sign;
+import io.sinkron.runtime.Reconnection.Sign;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;

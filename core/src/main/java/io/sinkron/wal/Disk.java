@@ -1,8 +1,10 @@
-package io.sinkron.spi;
+package io.sinkron.wal;
 
+import io.sinkron.spi.LogStore;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * One directory of files, as the file log store sees it: the few operations whose failure and durability the store reasons about.
@@ -17,6 +19,7 @@ import java.util.List;
  * that one goes on writing or deletes the file. A {@link File} is for one thread, but for {@link File#read} and {@link File#close}, which any
  * thread may call. It stays readable after its name is deleted. {@link #lock} is thread-safe.
  */
+@NullMarked
 public interface Disk extends AutoCloseable {
     /**
      * Locks the directory for this process, until {@link #close}.

@@ -1,6 +1,9 @@
-package io.sinkron.cache;
+package io.sinkron.machine.cache;
+
+import org.jspecify.annotations.NullMarked;
 
 /** The stable states of a line as the outside sees them (Papamarcos and Patel 1984). */
+@NullMarked
 public enum LineState {
     /** Not here, or not valid. */
     I,

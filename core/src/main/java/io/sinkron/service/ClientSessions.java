@@ -1,10 +1,19 @@
-package io.sinkron.lock;
+package io.sinkron.service;
 
 import io.sinkron.CallOptions;
 import io.sinkron.SinkronException;
+import io.sinkron.lock.DeadlockException;
+import io.sinkron.lock.LockMode;
+import io.sinkron.lock.LockOperations;
+import io.sinkron.lock.LockOwner;
+import io.sinkron.lock.LockRequest;
+import io.sinkron.lock.LockTimeoutException;
+import io.sinkron.lock.NotHolderException;
+import io.sinkron.lock.SessionExpiredException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * Acquires locks for the clients of a server that this process runs, such as an HTTP server. Each client has a session,
@@ -12,18 +21,15 @@ import java.util.concurrent.CompletableFuture;
  * Applications that acquire locks for themselves use {@link LockOperations}.
  *
  * <pre>{@code
- * ClientSessions clients = node.locks().clientSessions();
+ * ClientSessions clients = node.internals().clientSessions();
  * clients.openAsync(Duration.ofSeconds(30), "worker 7", CallOptions.DEFAULT)
  *         .thenCompose(client -> clients.acquireAsync(client.id(), LockRequest.exclusive("job"), CallOptions.DEFAULT));
  * }</pre>
  *
  * <p>Every call ends by its timeout, and fails with a {@link SinkronException}: with {@link SessionExpiredException} if the session that it names is over. With an idempotency key in the options, a repeated
  * call has one effect while its session lives. Thread-safe.
- *
- * <p>Internal: Sinkron's server is built on it.
- *
- * @hidden
  */
+@NullMarked
 public interface ClientSessions {
     /**
      * Opens a session under an id of 128 random bits.
@@ -136,7 +142,6 @@ public interface ClientSessions {
      *
      * @param id names the session; enough to use its locks, so keep it secret
      * @param timeToLive how long it lives after its last sign of life
-     * @hidden
      */
     record ClientSession(String id, Duration timeToLive) {}
 
@@ -148,7 +153,6 @@ public interface ClientSessions {
      * @param mode how it is held
      * @param token the fencing token: greater than that of every earlier holder
      * @param holds how often the owner has taken the lock and not given it back, from 1
-     * @hidden
      */
     record LockGrant(LockOwner owner, String lock, LockMode mode, long token, int holds) {}
 }

@@ -1,12 +1,15 @@
-package io.sinkron.spi;
+package io.sinkron.snapshot;
 
 import io.sinkron.Bytes;
+import io.sinkron.spi.StoredSnapshot;
 import io.sinkron.spi.StoredSnapshot.SnapshotSink;
+import org.jspecify.annotations.NullMarked;
 
 /**
  * One step of writing a snapshot whose state comes in pieces: from a leader, or from this node's own tables. A machine gives the steps out in order; the thread that
  * performs them answers with an {@link Outcome}. Immutable.
  */
+@NullMarked
 public sealed interface SnapshotStep {
     /**
      * {@return the number of the snapshot that the step belongs to} The machine never uses a number twice in
