@@ -13,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Runs the chart, the manifests and the recipes of {@code docs/kubernetes.md} in the cluster of {@code KUBECONFIG}, while
@@ -33,8 +34,7 @@ class KubernetesTest {
     private static final String REPOSITORY = System.getProperty("sinkron.image.repository", "sinkron");
     private static final String CHART = "examples/kubernetes/chart";
     private static final String UPGRADE = "helm upgrade sinkron " + CHART + " --reuse-values ";
-    private static final String UNINSTALL =
-            "helm uninstall sinkron; kubectl wait --for=delete pod -l app=sinkron --timeout=2m";
+    private static final String INSTALL_OPEN = "helm install sinkron " + CHART + " --wait --set insecure=true";
     private static final String ROLLOUT = "kubectl rollout status statefulset sinkron";
     private static final String CLI = "kubectl exec sinkron-0 -- sinkron ";
 
@@ -92,13 +92,14 @@ class KubernetesTest {
 
     @Test
     void dataSurvivesTheSwitchToTlsAndAScheduledBackupRestoresIt() throws Exception {
-        play("Install");
+        members.run(INSTALL_OPEN);
         send("early");
-        members.run(UNINSTALL);
-        members.assertFails(recipe("Install").get(0) + " --set members=1", "belongs to a larger cluster");
-        createCredentials("IP:127.0.0.1,");
-        play("Use TLS and tokens");
+        play("Secure an open cluster");
+        members.assertFails(INSTALL_OPEN + ",members=1", "belongs to a larger cluster");
+        play("Install");
+        members.run(UPGRADE + "--set networkPolicy.enabled=true");
         startApplication(members, "sinkron-client", "sinkron");
+        play("Renew the certificate");
         members.apply("""
                 apiVersion: v1
                 kind: PersistentVolumeClaim
@@ -149,21 +150,19 @@ class KubernetesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"sinkron.yaml", "secure.yaml"})
-    void thePreviousReleaseIsUpgradedAndRolledBack(String manifest) throws Exception {
-        boolean isSecure = manifest.equals("secure.yaml");
-        if (isSecure) {
-            createCredentials("");
-            members.run(recipe("Use TLS and tokens").get(1));
+    @CsvSource({"sinkron.yaml, insecure.yaml", "secure.yaml, secure.yaml"})
+    void thePreviousReleaseIsUpgradedAndRolledBack(String previous, String manifest) throws Exception {
+        if (manifest.equals("secure.yaml")) {
+            members.run(String.join("\n", recipe("Install").subList(0, 2)));
         }
-        String applyPrevious = "kubectl apply -f previous/" + manifest + "; " + ROLLOUT;
+        String applyPrevious = "kubectl apply -f previous/" + previous + "; " + ROLLOUT;
         String check = "kubectl exec sinkron-1 -- sinkron cluster check --url sinkron-0.sinkron:8081";
         members.run(applyPrevious);
         members.await(check);
         startApplication(members, "sinkron-client", "sinkron");
 
         for (String command : recipe("Without Helm")) {
-            members.run(command.replace("sinkron.yaml", manifest));
+            members.run(command.replace("secure.yaml", manifest));
         }
         awaitHealthy(3);
         members.await(check);
@@ -185,7 +184,8 @@ class KubernetesTest {
         String resources = ofTheMembers("resources");
         long budget = stateBudget();
 
-        members.run(UPGRADE + "; " + ROLLOUT);
+        members.assertFails(UPGRADE, "--set insecure=true");
+        members.run(UPGRADE + "--set insecure=true; " + ROLLOUT);
         assertNotEquals(image, ofTheMembers("image"));
         assertEquals(resources, ofTheMembers("resources"));
         assertEquals(budget, stateBudget());
@@ -238,6 +238,7 @@ class KubernetesTest {
         Files.writeString(folder.resolve("shop/values.yaml"), """
                 sinkron:
                   members: 1
+                  insecure: true
                   fullnameOverride: sinkron
                   resources: {limits: {cpu: 2}}
                   javaOptions: -Xms450m -Xmx450m -XX:+AlwaysPreTouch
@@ -268,7 +269,7 @@ class KubernetesTest {
 
     @Test
     void aReleaseWithOtherNamesGrowsFromOneMember() throws Exception {
-        members.run("helm install shop " + CHART + " --wait --set members=1,cluster=staging");
+        members.run("helm install shop " + CHART + " --wait --set members=1,cluster=staging,insecure=true");
         startApplication(members, "shop-sinkron-client", "staging");
         members.run("helm upgrade shop " + CHART + " --reuse-values --set members=3");
         String cli = "kubectl exec shop-sinkron-0 -- sinkron ";
@@ -282,14 +283,15 @@ class KubernetesTest {
 
     @Test
     void theTemplatesForApplicationsServe() throws Exception {
-        members.run("kubectl apply -f examples/kubernetes/sinkron.yaml -f examples/kubernetes/clients.yaml");
+        members.run(header("secure.yaml") + header("clients.yaml"));
         members.run("kubectl rollout status deployment web");
-        members.await(CLI + "cache put a b --url web-http." + members.name() + ".svc:8081");
+        members.await(CLI + "cache put a b --url web-http:8081");
         members.run("kubectl delete statefulset/sinkron deployment/web");
 
-        members.run("sed 's/minReplicas: 3/minReplicas: 4/' examples/kubernetes/autoscaled.yaml | kubectl apply -f -");
+        members.run("sed -i.original 's/minReplicas: 3/minReplicas: 4/' examples/kubernetes/autoscaled.yaml");
+        members.run(header("autoscaled.yaml"));
         members.await("kubectl wait --for=condition=Ready pod/shop-{0..3}");
-        members.await("kubectl exec shop-3 -- sinkron cluster check --url shop-http." + members.name() + ":8081");
+        members.await("kubectl exec shop-3 -- sinkron cluster check --url shop-http:8081");
     }
 
     private Namespace newNamespace() throws Exception {
@@ -310,17 +312,19 @@ class KubernetesTest {
         }
     }
 
-    /** Follows the security guide. The members' certificate gets this address, and the names that the manual asks for. */
-    private void createCredentials(String address) throws Exception {
-        String names = "DNS:sinkron-http,DNS:sinkron-0.sinkron,DNS:sinkron-1.sinkron,DNS:sinkron-2.sinkron";
-        members.run(Manual.block("docs/security.md", "openssl genpkey").replace("IP:127.0.0.1", address + names));
-        members.run(Manual.block("docs/security.md", "openssl rand"));
-        members.run("cp ca.crt client.crt client.key application");
+    /** Returns the commands in the comment at the top of a manifest. */
+    private static String header(String manifest) {
+        return Manual.file("examples/kubernetes/" + manifest)
+                .lines()
+                .filter(line -> line.startsWith("#   "))
+                .map(line -> line.substring(1) + "\n")
+                .collect(Collectors.joining());
     }
 
-    /** Starts the application with the members' present image. */
+    /** Starts the application with the members' present image, and with TLS if there are credentials. */
     private void startApplication(Namespace where, String host, String cluster) throws Exception {
         String image = members.run("kubectl get statefulset -o jsonpath='{.items[0].spec.template..image}'");
+        where.run("if [[ -d secrets ]]; then cp secrets/{ca.crt,client.crt,client.key} application; fi");
         where.run("kubectl create secret generic application --from-file=application");
         where.await("kubectl get serviceaccount default");
         where.apply("""

@@ -24,6 +24,13 @@ public final class Program implements AutoCloseable {
     /** The arguments of {@code java} that start the present code. */
     public static final List<String> PRESENT = List.of("-cp", System.getProperty("java.class.path"), MAIN);
 
+    /** The first line of a shell script that calls the present code as {@code sinkron}. */
+    public static final String SHELL_FUNCTION = "sinkron() { '%s' -XX:TieredStopAtLevel=1 -cp '%s' %s \"$@\"; }\n"
+            .formatted(
+                    Path.of(System.getProperty("java.home"), "bin", "java"),
+                    System.getProperty("java.class.path"),
+                    MAIN);
+
     private final Process process;
     private final Lines out;
     private final Lines err;

@@ -1,4 +1,5 @@
-# Three members. Put your registry in front of the image, and run: kubectl apply -f examples/kubernetes/sinkron.yaml
+# Three members without TLS or tokens: every pod that reaches them can read and change all data. Use it in place of
+# secure.yaml only if a service mesh or a NetworkPolicy of your own protects them.
 # render.sh generates this file from the chart. docs/kubernetes.md explains it.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -154,6 +155,9 @@ spec:
               value: 0.0.0.0:7401
             - name: SINKRON_HTTP
               value: 0.0.0.0:8081
+            # Lets the members start without TLS or tokens.
+            - name: SINKRON_INSECURE
+              value: "true"
             # The names by which callers reach the API.
             - name: SINKRON_HTTP_NAMES
               value: sinkron-http,sinkron-http.$(NAMESPACE),sinkron-http.$(NAMESPACE).svc,sinkron-http.$(NAMESPACE).svc.cluster.local,$(SINKRON_ID),$(SINKRON_ID).$(NAMESPACE),$(SINKRON_ID).$(NAMESPACE).svc,$(SINKRON_ID).$(NAMESPACE).svc.cluster.local,sinkron-0.sinkron,sinkron-1.sinkron,sinkron-2.sinkron
