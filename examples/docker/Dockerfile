@@ -21,6 +21,7 @@ USER 10001:10001
 WORKDIR /var/lib/sinkron
 VOLUME /var/lib/sinkron
 # A published port can't reach a container's loopback address. SINKRON_HTTP is for the server, SINKRON_HTTP_HOST for the demo.
+# The server therefore needs TLS and tokens, or SINKRON_INSECURE=true; see docs/security.md.
 ENV PATH=/opt/sinkron:$PATH \
     SINKRON_DATA_DIR=/var/lib/sinkron/data \
     SINKRON_HTTP=0.0.0.0:8081 \
@@ -29,9 +30,9 @@ ENV PATH=/opt/sinkron:$PATH \
 EXPOSE 7401 8081
 # The exec form and the launcher's exec make java process 1: it gets SIGTERM itself and drains.
 STOPSIGNAL SIGTERM
-# The shell's own sockets, so that the image needs no HTTP client and no second JVM starts every few seconds.
-# Only built-in commands: Docker kills the shell of a check that times out, and Java would never reap its children.
+# The shell's own sockets, or the base image's curl for TLS, so that no second JVM starts every few seconds.
+# No child processes: Docker kills the shell of a check that times out, and Java would never reap its children.
 HEALTHCHECK --interval=5s --timeout=3s --start-period=20s --retries=3 \
-    CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/8081 && printf 'GET /health/ready?service=locks HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' >&3 && read -r _ status _ <&3 && [[ $status == 200 ]]"]
+    CMD ["bash", "-c", "[[ -z $SINKRON_TLS_CERT ]] || exec curl -fsSk --noproxy '*' 'https://127.0.0.1:8081/health/ready?service=locks'; exec 3<>/dev/tcp/127.0.0.1/8081 && printf 'GET /health/ready?service=locks HTTP/1.1\\r\\nHost: localhost\\r\\nConnection: close\\r\\n\\r\\n' >&3 && read -r _ status _ <&3 && [[ $status == 200 ]]"]
 ENTRYPOINT ["/opt/sinkron/sinkron", "-XX:MaxRAMPercentage=70", "-XX:+ExitOnOutOfMemoryError"]
 CMD ["server"]

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.FreePorts;
+import io.sinkron.Keytool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +28,16 @@ class ShopClusterIT {
     private final List<Child> all = new ArrayList<>();
     private final List<Child> running = new ArrayList<>();
     private final Set<String> ordered = new TreeSet<>();
+    private List<Path> tls;
     private int price;
+
+    @BeforeEach
+    void createCertificate() throws Exception {
+        Keytool keytool = new Keytool(directory);
+        keytool.authority("ca");
+        keytool.node("all", "CN=all", "ca", "-ext", "san=uri:sinkron://sinkron/member");
+        tls = keytool.files("all", "ca");
+    }
 
     @AfterEach
     void killAll() {
@@ -41,6 +52,9 @@ class ShopClusterIT {
                 "-Dloader.main=" + ShopInstance.class.getName(),
                 "org.springframework.boot.loader.launch.PropertiesLauncher",
                 "--database=" + directory.resolve("price"),
+                "--sinkron.tls.certificate=" + tls.get(0),
+                "--sinkron.tls.key=" + tls.get(1),
+                "--sinkron.tls.authority=" + tls.get(2),
                 "--sinkron.ready-timeout=4m",
                 "--sinkron.lock-time-to-live=15s",
                 "--sinkron.queues.orders.max-deliveries=0",

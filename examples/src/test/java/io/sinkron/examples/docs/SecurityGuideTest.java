@@ -4,121 +4,154 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Manual;
-import io.sinkron.examples.Main;
+import io.sinkron.examples.testkit.DockerFiles;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Program;
 import io.sinkron.examples.testkit.Tools;
-import java.io.File;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.jar.Attributes;
-import java.util.jar.JarOutputStream;
-import java.util.jar.Manifest;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the worked example of the security guide as it is written, in a shell. Only the two ports are replaced. */
+/** Runs the commands of the security guide in a shell. The three machines become ports of loopback. */
 @Tag("slow")
 class SecurityGuideTest {
     private static final String PAGE = "docs/security.md";
     private static final Duration PATIENCE = Duration.ofMinutes(3);
-    private static final String SINKRON = "exec java -jar sinkron.jar ";
-    private static final String AT_SERVER = " --url https://127.0.0.1:8081 --tls-ca ca.crt --token-file ";
-    private static final Map<String, String> ENVIRONMENT = Map.of(
-            "PATH",
-            Path.of(Tools.JAVA).getParent() + File.pathSeparator + System.getenv("PATH"),
-            "JDK_JAVA_OPTIONS",
-            "-Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC");
+    private static final Pattern ADDRESS = Pattern.compile("10\\.0\\.0\\.([123]):(7401|8081)");
+    private static final String AT_SERVER = " --url https://10.0.0.1:8081 --tls-ca secrets/ca.crt --token-file ";
+    private static final Map<String, String> ENVIRONMENT =
+            Map.of("JDK_JAVA_OPTIONS", "-Xmx256m -XX:TieredStopAtLevel=1 -XX:+UseSerialGC");
+    private static final List<Program> SERVERS = new ArrayList<>();
 
     @TempDir
     static Path directory;
 
     private static List<Integer> ports;
-    private static Program server;
+    private static String printed;
 
     @BeforeAll
-    static void startTheServer() throws Exception {
-        ports = LocalNodes.freePorts(2);
-        writeJar();
-        run(Manual.block(PAGE, "openssl genpkey"));
-        run(Manual.block(PAGE, "openssl rand"));
-        server = Program.startCommand(shell("exec " + Manual.block(PAGE, "sinkron.jar server")), ENVIRONMENT);
-        server.awaitLine(line -> line.startsWith("ready"), PATIENCE);
-    }
-
-    @AfterAll
-    static void stop() {
-        if (server != null) {
-            server.close();
+    static void startTheServers() throws Exception {
+        ports = LocalNodes.freePorts(6);
+        printed = run(Manual.block(PAGE, "secrets --hosts"));
+        run(Manual.block(PAGE, "--service billing"));
+        Files.writeString(directory.resolve("billing.token"), "billing-token");
+        Files.writeString(
+                directory.resolve("secrets/tokens"),
+                "billing-token write service/billing send/orders\n",
+                StandardOpenOption.APPEND);
+        for (int i = 1; i <= 3; i++) {
+            SERVERS.add(start(Manual.block(PAGE, "sinkron server")
+                    .replace("--id n1", "--id n" + i)
+                    .replace("--data-dir data", "--data-dir data" + i)
+                    .replace("0.0.0.0:8081", "0.0.0.0:" + ports.get(2 + i))));
+        }
+        for (Program server : SERVERS) {
+            server.awaitLine(line -> line.startsWith("ready"), PATIENCE);
         }
     }
 
-    /** The tests run before the server's jar is packed, so this one refers to the compiled classes. */
-    private static void writeJar() throws IOException {
-        Manifest manifest = new Manifest();
-        Attributes main = manifest.getMainAttributes();
-        main.put(Attributes.Name.MANIFEST_VERSION, "1.0");
-        main.put(Attributes.Name.MAIN_CLASS, Main.class.getName());
-        main.put(
-                Attributes.Name.CLASS_PATH,
-                Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
-                        .map(entry -> Path.of(entry).toUri().toString())
-                        .collect(Collectors.joining(" ")));
-        new JarOutputStream(Files.newOutputStream(directory.resolve("sinkron.jar")), manifest).close();
+    @AfterAll
+    static void stop() throws InterruptedException {
+        for (Program server : SERVERS) {
+            server.kill();
+        }
     }
 
     private static List<String> shell(String script) {
-        String withPorts = script.replace(":7401", ":" + ports.get(0)).replace(":8081", ":" + ports.get(1));
-        return List.of("sh", "-ec", "cd \"$0\"\n" + withPorts, directory.toString());
+        String local = ADDRESS.matcher(script).replaceAll(found -> {
+            int index = Integer.parseInt(found.group(1)) + (found.group(2).equals("7401") ? -1 : 2);
+            return "127.0.0.1:" + ports.get(index);
+        });
+        return List.of("sh", "-ec", Program.SHELL_FUNCTION + "cd \"$0\"\n" + local, directory.toString());
     }
 
     private static String run(String script) throws Exception {
         return String.join("\n", Tools.run(ENVIRONMENT, shell(script)));
     }
 
-    private static void assertFails(String script, String reason) throws Exception {
-        try (Program program = Program.startCommand(shell(script), ENVIRONMENT)) {
+    /** Starts one command in place of its shell, so that closing the program ends the command. */
+    private static Program start(String command) throws Exception {
+        return Program.startCommand(
+                shell("exec " + Program.SHELL_COMMAND + command.substring("sinkron".length())), ENVIRONMENT);
+    }
+
+    private static void assertFails(String command, String reason) throws Exception {
+        try (Program program = start(command)) {
             assertEquals(1, program.await(PATIENCE));
             assertTrue(program.err().toString().contains(reason), program.err()::toString);
         }
     }
 
     @Test
+    void theGuideUsesThePrintedOptions() {
+        String server = printed.lines()
+                .filter(line -> line.contains("--tls-cert"))
+                .findFirst()
+                .orElseThrow();
+        assertTrue(Manual.block(PAGE, "sinkron server").contains(server), printed);
+        List<String> properties = Pattern.compile("--sinkron\\.tls\\.(\\w+)=(\\S+)")
+                .matcher(printed)
+                .results()
+                .map(found -> found.group(1) + ": " + found.group(2))
+                .toList();
+        assertTrue(Manual.block(PAGE, "tls: {").contains("{" + String.join(", ", properties) + "}"), printed);
+    }
+
+    @Test
+    void theServersCheckEachOtherAndAdmitNoCallerWithoutAToken() throws Exception {
+        // The members may still be catching up when they have printed "ready".
+        run("until " + Manual.block(PAGE, "sinkron cluster check") + "do sleep 1; done");
+        assertFails("sinkron cluster status --url https://10.0.0.2:8081 --tls-ca secrets/ca.crt", "token");
+    }
+
+    @Test
+    void theImagesHealthCheckPassesWithTls() throws Exception {
+        Tools.required("curl");
+        Map<String, String> container = Map.of("SINKRON_TLS_CERT", "member.crt");
+        assertEquals(
+                0,
+                DockerFiles.startHealthCheck("127.0.0.1", ports.get(3).toString(), container)
+                        .waitFor());
+    }
+
+    @Test
     void theClientAndTheTokenReachOnlyTheirOwnNames() throws Exception {
         Files.writeString(directory.resolve("Billing.java"), Manual.block(PAGE, "class Billing"));
-        String printed = run(Manual.block(PAGE, "sinkron.jar Billing.java"));
+        String output = run("'%s' -cp '%s' Billing.java 10.0.0.1:7401"
+                .formatted(Tools.JAVA, System.getProperty("java.class.path")));
+        run("sinkron queue send orders 'order 2'" + AT_SERVER + "billing.token");
 
         String refusal = Manual.block(PAGE, "has no right").strip().replace('\n', ' ');
-        assertTrue(printed.contains(refusal), printed);
-        String orders = run(SINKRON + "queue peek orders" + AT_SERVER + "admin.token");
+        assertTrue(output.contains(refusal), output);
+        String orders = run("sinkron queue peek orders" + AT_SERVER + "secrets/admin.token");
         assertTrue(orders.contains("order 1") && orders.contains("order 2"), orders);
-        assertTrue(run(SINKRON + "cache show billing:prices tea" + AT_SERVER + "billing.token")
+        assertTrue(run("sinkron cache show billing:prices tea" + AT_SERVER + "billing.token")
                 .contains("3.50"));
-        assertFails(SINKRON + "queue purge orders" + AT_SERVER + "billing.token", "needs the right use/orders");
+        assertFails("sinkron queue purge orders" + AT_SERVER + "billing.token", "needs the right use/orders");
     }
 
     @Test
     void aLimitedTokenRunsACommandUnderItsLock() throws Exception {
-        assertEquals("done", run(SINKRON + "lock run" + AT_SERVER + "billing.token billing:nightly -- echo done"));
+        assertEquals("done", run("sinkron lock run" + AT_SERVER + "billing.token billing:nightly -- echo done"));
     }
 
     @Test
     void aServerThatRunsAsAClientNeedsAnUnlimitedCertificate() throws Exception {
-        String command = SINKRON + "server --servers 127.0.0.1:7401 --http 127.0.0.1:0 --tls-ca ca.crt";
+        String command = "sinkron server --servers 10.0.0.1:7401 --http 127.0.0.1:0 --tls-ca secrets/ca.crt";
         assertFails(
-                command + " --tls-cert billing.crt --tls-key billing.key",
+                command + " --tls-cert secrets/billing.crt --tls-key secrets/billing.key",
                 "limited to the rights [send/orders, service/billing]");
-        try (Program unlimited =
-                Program.startCommand(shell(command + " --tls-cert client.crt --tls-key client.key"), ENVIRONMENT)) {
+        try (Program unlimited = start(command + " --tls-cert secrets/client.crt --tls-key secrets/client.key")) {
             unlimited.awaitLine(line -> line.startsWith("ready"), PATIENCE);
         }
     }

@@ -67,7 +67,8 @@ final class Namespace {
 
     private Result execute(String script) throws IOException, InterruptedException {
         System.out.println("$ " + script.lines().findFirst().orElseThrow());
-        List<String> command = List.of("bash", "-eo", "pipefail", "-c", Program.SHELL_FUNCTION + "exec 2>&1; cd \"$FOLDER\"\n" + script);
+        List<String> command = List.of(
+                "bash", "-eo", "pipefail", "-c", Program.SHELL_FUNCTION + "exec 2>&1; cd \"$FOLDER\"\n" + script);
         try (Program shell = Program.startCommand(command, environment)) {
             return new Result(shell.await(PATIENCE), String.join("\n", shell.out()));
         }

@@ -12,6 +12,7 @@ import io.sinkron.examples.http.HttpServer;
 import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.LocalNodes;
+import io.sinkron.examples.testkit.Program;
 import io.sinkron.examples.testkit.RawConnection;
 import io.sinkron.examples.testkit.Specification;
 import java.io.ByteArrayInputStream;
@@ -26,6 +27,8 @@ import java.net.URI;
 import java.net.URLEncoder;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -35,23 +38,32 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A real nginx with {@code examples/nginx/sinkron.conf}, in which only the addresses are changed. */
+/** A real nginx with {@code examples/nginx/sinkron.conf}, as it is written and without its lines for TLS. */
 @Tag("slow")
 @Timeout(180)
 class NginxTest {
+    private static final Path RECIPE = Path.of("nginx/sinkron.conf");
+
     @TempDir
     private Path directory;
 
     private Process start(int port, int nodePort) throws IOException {
+        String plain = Files.readString(RECIPE)
+                .replaceAll("(?m)^ *(proxy_)?ssl_.*", "")
+                .replace(" ssl;", ";")
+                .replace("proxy_pass https:", "proxy_pass http:");
+        return start(plain, port, nodePort);
+    }
+
+    private Process start(String text, int port, int nodePort) throws IOException {
         Optional<Path> program = Arrays.stream(
                         (System.getenv("PATH") + File.pathSeparator + "/usr/sbin").split(File.pathSeparator))
                 .map(folder -> Path.of(folder, "nginx"))
                 .filter(Files::isExecutable)
                 .findFirst();
         assumeTrue(program.isPresent(), "nginx is not installed");
-        String recipe = Files.readString(Path.of("nginx/sinkron.conf"))
-                .replaceAll("10\\.0\\.0\\.\\d:8081", "127.0.0.1:" + nodePort)
-                .replace("listen 80;", "listen 127.0.0.1:" + port + ";");
+        String recipe = text.replaceAll("10\\.0\\.0\\.\\d:8081", "127.0.0.1:" + nodePort)
+                .replace("listen 443", "listen 127.0.0.1:" + port);
         Path config = Files.writeString(directory.resolve("nginx.conf"), """
                 daemon off; master_process off; pid nginx.pid; events {}
                 http {
@@ -80,6 +92,47 @@ class NginxTest {
             } catch (ConnectException notYet) {
                 Thread.sleep(20);
             }
+        }
+    }
+
+    @Test
+    void aSecuredServerAnswersBehindTheProxy() throws Exception {
+        Path secrets = directory.resolve("secrets");
+        try (Program credentials = Program.start("credentials", secrets.toString(), "--hosts", "locks.example")) {
+            assertEquals(0, credentials.await(Duration.ofMinutes(2)), credentials.err()::toString);
+        }
+        List<Integer> ports = LocalNodes.freePorts(3);
+        String recipe = Files.readString(RECIPE)
+                .replace("/etc/nginx", secrets.toString())
+                .replace("/site.", "/member.");
+        Process nginx = start(recipe, ports.get(0), ports.get(1));
+        try (Program server = Program.start(
+                "server",
+                "--id=n1",
+                "--peers=n1=127.0.0.1:" + ports.get(2),
+                "--http=127.0.0.1:" + ports.get(1),
+                "--data-dir=" + directory.resolve("data"),
+                "--tls-cert=" + secrets.resolve("member.crt"),
+                "--tls-key=" + secrets.resolve("member.key"),
+                "--tls-ca=" + secrets.resolve("ca.crt"),
+                "--token-file=" + secrets.resolve("tokens"))) {
+            server.awaitLine(line -> line.startsWith("ready"), Duration.ofMinutes(2));
+            awaitPort(nginx, ports.get(0));
+            for (List<String> command : List.of(
+                    List.of("cache", "put", "orders/42", "v"),
+                    List.of("cluster", "backup", directory.resolve("backup").toString()))) {
+                List<String> arguments = new ArrayList<>(command);
+                arguments.add("--url=https://127.0.0.1:" + ports.get(0) + "/sinkron");
+                arguments.add("--tls-ca=" + secrets.resolve("ca.crt"));
+                arguments.add("--token-file=" + secrets.resolve("admin.token"));
+                try (Program call = Program.start(arguments.toArray(String[]::new))) {
+                    assertEquals(0, call.await(Duration.ofMinutes(2)), call.err()::toString);
+                }
+            }
+            server.kill();
+        } finally {
+            nginx.destroy();
+            nginx.waitFor();
         }
     }
 

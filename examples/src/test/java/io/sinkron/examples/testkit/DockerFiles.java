@@ -48,11 +48,16 @@ public final class DockerFiles {
 
     /** Starts the image's health check against another address than the container's own. */
     public static Process startHealthCheck(String host, String port) throws IOException {
-        return new ProcessBuilder(command("HEALTHCHECK").stream()
-                        .map(word -> word.replace("/127.0.0.1/8081", "/" + host + "/" + port))
-                        .toList())
-                .redirectError(ProcessBuilder.Redirect.DISCARD)
-                .start();
+        return startHealthCheck(host, port, Map.of());
+    }
+
+    /** Does the same in a container with these variables. */
+    public static Process startHealthCheck(String host, String port, Map<String, String> variables) throws IOException {
+        ProcessBuilder check = new ProcessBuilder(command("HEALTHCHECK").stream()
+                .map(word -> word.replaceAll("127\\.0\\.0\\.1([/:])8081", host + "$1" + port))
+                .toList());
+        check.environment().putAll(variables);
+        return check.redirectError(ProcessBuilder.Redirect.DISCARD).start();
     }
 
     private static String instruction(String name) throws IOException {

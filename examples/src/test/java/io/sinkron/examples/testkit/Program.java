@@ -24,12 +24,15 @@ public final class Program implements AutoCloseable {
     /** The arguments of {@code java} that start the present code. */
     public static final List<String> PRESENT = List.of("-cp", System.getProperty("java.class.path"), MAIN);
 
-    /** The first line of a shell script that calls the present code as {@code sinkron}. */
-    public static final String SHELL_FUNCTION = "sinkron() { '%s' -XX:TieredStopAtLevel=1 -cp '%s' %s \"$@\"; }\n"
+    /** The words with which a shell starts the present code. */
+    public static final String SHELL_COMMAND = "'%s' -XX:TieredStopAtLevel=1 -cp '%s' %s"
             .formatted(
                     Path.of(System.getProperty("java.home"), "bin", "java"),
                     System.getProperty("java.class.path"),
                     MAIN);
+
+    /** The first line of a shell script that calls the present code as {@code sinkron}. */
+    public static final String SHELL_FUNCTION = "sinkron() { " + SHELL_COMMAND + " \"$@\"; }\n";
 
     private final Process process;
     private final Lines out;
