@@ -103,7 +103,7 @@ public final class CredentialsDirectory {
     public List<String> write() throws IOException, GeneralSecurityException, InterruptedException {
         Map<String, String> files = new LinkedHashMap<>();
         boolean hasAuthority = has("ca.key") || has("ca.crt") || !existing.isEmpty();
-        PrivateKeyEntry authority = hasAuthority ? readAuthority() : Keytool.newAuthority(Identity.named("CA"));
+        PrivateKeyEntry authority = hasAuthority ? readAuthority() : newAuthority();
         if (!hasAuthority) {
             add(files, AUTHORITY, authority);
         }
@@ -116,9 +116,7 @@ public final class CredentialsDirectory {
             add(files, name, Keytool.issue(authority, holder.getValue()));
         }
         if (!has("tokens") && !has("admin.token")) {
-            byte[] random = new byte[TOKEN_BYTES];
-            RANDOM.nextBytes(random);
-            String token = HexFormat.of().formatHex(random);
+            String token = randomHex(TOKEN_BYTES);
             files.put("tokens", token + " admin\n");
             files.put("admin.token", token + "\n");
         }
@@ -128,6 +126,17 @@ public final class CredentialsDirectory {
 
     private boolean has(String file) {
         return Files.exists(directory.resolve(file), LinkOption.NOFOLLOW_LINKS);
+    }
+
+    private static String randomHex(int bytes) {
+        byte[] random = new byte[bytes];
+        RANDOM.nextBytes(random);
+        return HexFormat.of().formatHex(random);
+    }
+
+    /** Each CA gets its own name, so that findings and metrics can tell an old one from its successor. */
+    private static PrivateKeyEntry newAuthority() throws IOException, GeneralSecurityException, InterruptedException {
+        return Keytool.newAuthority(Identity.named("CA " + randomHex(4)));
     }
 
     /** While a CA is being replaced, {@code ca.crt} holds two certificates, and the key decides which one signs. */

@@ -189,6 +189,11 @@ final class Docker implements AutoCloseable {
         List<String> code = new ArrayList<>(List.of("-Djdk.net.hosts.file=" + folder.resolve("hosts")));
         code.addAll(Program.PRESENT);
         Map<String, String> environment = environment(container);
+        assertTrue(
+                !arguments.contains("server")
+                        || arguments.contains("--insecure")
+                        || "true".equals(environment.get("SINKRON_INSECURE")),
+                "a real container's address is not loopback, so the server would refuse to start");
         environment.put("SINKRON_HTTP_PORT", "0"); // for the demo, whose three ports would follow each other
         String[] words = arguments.stream().map(word -> local(container, word)).toArray(String[]::new);
         running.put(container, Program.start(List.of(), code, environment, words));
