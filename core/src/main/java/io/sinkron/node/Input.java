@@ -36,6 +36,7 @@ public sealed interface Input
                 Input.Computed,
                 Input.Stored,
                 Input.StoreReached,
+                Input.StoreIdentified,
                 Input.StoreTroubles,
                 Input.ClockGap,
                 Input.MemoryServer {
@@ -124,6 +125,9 @@ public sealed interface Input
      * queues or for the caches.
      */
     record StoreReached(Setting place) implements Input {}
+
+    /** The id of the data in an external store; empty while the store has not answered. */
+    record StoreIdentified(Setting place, String dataId) implements Input {}
 
     /**
      * The current problems that the member passes on to its clients, such as a hanging disk or an unreachable store.

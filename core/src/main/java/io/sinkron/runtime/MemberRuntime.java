@@ -79,12 +79,13 @@ public final class MemberRuntime {
      */
     public void begin(Node node) {
         stores.memoryServer().ifPresent(server -> step(node, new Input.MemoryServer(server)));
+        stores.identifiedStores().forEach(place -> step(node, new Input.StoreIdentified(place, "")));
         step(node, new Input.ClockGap(clockGap.aheadMillis()));
     }
 
     /**
      * Must be called after each pass of the event loop. Once a second, it compares the wall clock with cluster time,
-     * and gives the node the findings to pass on to its clients.
+     * and gives the node the ids of its stores and the findings to pass on to its clients.
      */
     public void turned(Node node) {
         if (monotonicClock.getAsLong() - reportedNanos < REPORT_NANOS) {
@@ -97,6 +98,7 @@ public final class MemberRuntime {
             clockGap.observe(wallMillis, status.clusterTimeMillis());
             step(node, new Input.ClockGap(wallMillis - status.clusterTimeMillis()));
         }
+        stores.tellDataIds();
         step(node, new Input.StoreTroubles(findings.forClients(ofNodeAndStores(node))));
     }
 

@@ -30,6 +30,7 @@ import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.node.Call;
 import io.sinkron.node.NodeOptions;
+import io.sinkron.node.group.StoreIdentities;
 import io.sinkron.runtime.EventLoop;
 import io.sinkron.runtime.Findings;
 import io.sinkron.runtime.LocalNode;
@@ -120,6 +121,7 @@ public final class Clusters implements ClusterService {
         Map<String, String> own = new TreeMap<>(member.metadata());
         own.remove(Release.METADATA_KEY);
         own.remove(Member.CLOCK_GAP_KEY);
+        own.keySet().removeIf(key -> key.startsWith(StoreIdentities.KEY_PREFIX));
         return Collections.unmodifiableMap(own);
     }
 

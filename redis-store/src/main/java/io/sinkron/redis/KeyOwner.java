@@ -31,7 +31,7 @@ final class KeyOwner {
 
     private volatile StoreException refusal;
 
-    /** The random number beside the id; empty until it is known. */
+    /** The number beside the id: its creation time and a random part. Empty until it is known. */
     private String number = "";
 
     private final AtomicInteger losses = new AtomicInteger();
@@ -61,6 +61,17 @@ final class KeyOwner {
     /** Whether a cluster has said that the keys are its own. */
     boolean isKnown() {
         return clusterId != 0;
+    }
+
+    /** See {@link io.sinkron.spi.IdentifiedStore#dataId}. */
+    synchronized String dataId() {
+        return number;
+    }
+
+    /** Returns whether any cluster has used the prefix in this Redis. */
+    CompletionStage<Boolean> exists(RedisChannel channel) {
+        return channel.run(new RedisChannel.Call(Script.EXISTS, List.of(key), List.of(), false))
+                .thenApply(List.of(1L)::equals);
     }
 
     /** Returns how often this node has seen that Redis has lost the keys. */
@@ -116,7 +127,8 @@ final class KeyOwner {
     }
 
     private RedisChannel.Call call(long id, List<byte[]> cursor) {
-        String random = Long.toHexString(new SecureRandom().nextLong());
+        // Sorts by age, and after the numbers of earlier releases, which consist of hexadecimal digits.
+        String random = "t%012x%016x".formatted(System.currentTimeMillis(), new SecureRandom().nextLong());
         List<byte[]> arguments =
                 new ArrayList<>(List.of(bytes(Long.toHexString(id)), bytes(Integer.toString(FORMAT)), bytes(random)));
         arguments.addAll(cursor);

@@ -7,6 +7,7 @@ import io.sinkron.cluster.CacheUse;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.machine.cache.Retention;
 import io.sinkron.runtime.Waits;
+import io.sinkron.spi.IdentifiedStore;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.MemoryAnswer;
 import io.sinkron.spi.MemoryOp;
@@ -32,7 +33,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * The cache's main memory in Redis: a hash for each key that has a value, of its version and value, and one for all keys together. Each operation is a script call; a list of them is
  * written together. If some of a list fail and others don't, the whole fails as "maybe applied": all of them may be repeated.
  */
-final class RedisMemoryStore implements MemoryStore {
+final class RedisMemoryStore implements MemoryStore, IdentifiedStore {
     /** The cursor of a scan that begins, and of one that has ended. */
     private static final String END = "0";
 
@@ -65,6 +66,11 @@ final class RedisMemoryStore implements MemoryStore {
         this.isStrict = options.acknowledge().isStrict();
         this.routes = routes;
         this.onClose = onClose;
+    }
+
+    @Override
+    public String dataId() {
+        return routes.dataId();
     }
 
     @Override

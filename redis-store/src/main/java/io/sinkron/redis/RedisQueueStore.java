@@ -3,6 +3,7 @@ package io.sinkron.redis;
 import io.sinkron.CertificateExpiry;
 import io.sinkron.Finding;
 import io.sinkron.common.FeatureLevel;
+import io.sinkron.spi.IdentifiedStore;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueInfo;
@@ -29,7 +30,7 @@ import java.util.stream.Stream;
  * <p>When Redis is out of memory, enqueues are answered with {@link QueueAnswer.QueueFull#OUT_OF_MEMORY}: moves
  * and the other operations of the batch are done, as they make room.
  */
-final class RedisQueueStore implements QueueStore {
+final class RedisQueueStore implements QueueStore, IdentifiedStore {
     /** The budget of a script call, in Redis commands: one to three milliseconds. */
     static final int BUDGET = 300;
 
@@ -249,6 +250,11 @@ final class RedisQueueStore implements QueueStore {
 
     private static boolean isDrop(PendingOperation pending) {
         return pending.operation() instanceof QueueOp.Drop;
+    }
+
+    @Override
+    public String dataId() {
+        return routes.dataId();
     }
 
     @Override

@@ -40,6 +40,7 @@ public final class LeaderLink {
     private final KeepAlives keepAlives;
     private final Reads reads;
     private final EarlyElections early;
+    private final StoreIdentities identities;
     private final ClusterClock clock;
     private final Outputs outputs;
     private final Set<Setting> reached = EnumSet.noneOf(Setting.class);
@@ -51,6 +52,7 @@ public final class LeaderLink {
             KeepAlives keepAlives,
             Reads reads,
             EarlyElections early,
+            StoreIdentities identities,
             ClusterClock clock,
             Outputs outputs) {
         this.self = self;
@@ -59,6 +61,7 @@ public final class LeaderLink {
         this.keepAlives = keepAlives;
         this.reads = reads;
         this.early = early;
+        this.identities = identities;
         this.clock = clock;
         this.outputs = outputs;
     }
@@ -214,14 +217,18 @@ public final class LeaderLink {
     public void tick(long installedEpoch, Optional<NodeId> leader, long now) {
         lease.askAlong(now);
         sendReturn(leader, now);
-        lease.poll(self, installedEpoch, now)
+        lease.poll(identities.published(self), installedEpoch, now)
                 .map(request -> request.reaching(
-                        reached.contains(Setting.EXTERNAL_QUEUES),
-                        reached.contains(Setting.EXTERNAL_MEMORY) && !lease.waitsForMemory()))
-                .ifPresent(request -> leader.ifPresent(to -> outputs.send(to, request)));
+                        canUse(Setting.EXTERNAL_QUEUES), canUse(Setting.EXTERNAL_MEMORY) && !lease.waitsForMemory()))
+                .ifPresent(request ->
+                        leader.filter(to -> !identities.delaysJoin(now)).ifPresent(to -> outputs.send(to, request)));
         KeepAlives.Due due = keepAlives.due(now);
         due.ended().forEach(ended -> outputs.complete(ended.call(), ended.answer()));
         due.again().forEach(question -> leader.ifPresent(to -> outputs.send(to, question)));
+    }
+
+    private boolean canUse(Setting place) {
+        return reached.contains(place) && !identities.differs(place);
     }
 
     /** Ends keepalives whose deadline is before that time, because this node has left the group and gets no answers. */

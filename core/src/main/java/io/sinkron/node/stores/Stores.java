@@ -23,6 +23,7 @@ import io.sinkron.node.NodeOptions;
 import io.sinkron.node.Outputs;
 import io.sinkron.node.StoreAnswer;
 import io.sinkron.node.StoreRequest;
+import io.sinkron.node.group.StoreIdentities;
 import io.sinkron.node.log.Applier;
 import io.sinkron.node.log.ClusterClock;
 import io.sinkron.node.log.Proposer;
@@ -68,7 +69,9 @@ public final class Stores {
     /** The timeout of a linearizable read that has no deadline of its own, as a number of resend intervals. */
     private static final int MAX_RESENDS = 5;
 
-    private static final long RETRY_MILLIS = 1_000;
+    static final long RETRY_MILLIS = 1_000;
+
+    private static final String OTHER_DATA = "this member's external store has other data than the cluster's";
 
     /** A cheap linearizable read that serves only to bring this node up to date. Its result is not used. */
     private static final LockCommand ANY_READ = new LockCommand.ReadSessions("none");
@@ -80,6 +83,7 @@ public final class Stores {
     private final Applier applier;
     private final ClusterClock clock;
     private final MemoryServers servers;
+    private final StoreIdentities identities;
     private final Outputs outputs;
     private final Set<Setting> external = EnumSet.noneOf(Setting.class);
     private Optional<StoreMove> move = Optional.empty();
@@ -94,6 +98,7 @@ public final class Stores {
             Applier applier,
             ClusterClock clock,
             MemoryServers servers,
+            StoreIdentities identities,
             Outputs outputs) {
         this.options = options;
         this.incarnation = incarnation;
@@ -102,6 +107,7 @@ public final class Stores {
         this.applier = applier;
         this.clock = clock;
         this.servers = servers;
+        this.identities = identities;
         this.outputs = outputs;
     }
 
@@ -122,6 +128,10 @@ public final class Stores {
                 external.add(place);
             }
         }
+    }
+
+    StoreIdentities identities() {
+        return identities;
     }
 
     long viewEpoch() {
@@ -172,6 +182,8 @@ public final class Stores {
         if (isMissing(request.place())) {
             asker.answered(
                     new StoreAnswer.Failed(false, "this node was started without the cluster's external store"), now);
+        } else if (isExternal(request.place()) && identities.differs(request.place())) {
+            asker.answered(new StoreAnswer.Failed(false, OTHER_DATA), now);
         } else if (isExternal(request.place())) {
             askOutside(
                     request instanceof StoreRequest.Memory of
@@ -200,7 +212,9 @@ public final class Stores {
             return;
         }
         Asker asker = stored.call().asker();
-        if (stored.answer() instanceof StoreAnswer.FromServer from) {
+        if (identities.differs(stored.call().request().place())) {
+            asker.answered(new StoreAnswer.Failed(true, OTHER_DATA), now);
+        } else if (stored.answer() instanceof StoreAnswer.FromServer from) {
             servers.answered(from.server(), state().view());
             asker.answered(new MemoryCommand.Executed(from.answers()), now);
             servers.next(state().view(), now).ifPresent(command -> proposer.housekeeping(command, false, now));

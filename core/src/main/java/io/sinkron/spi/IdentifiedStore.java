@@ -1,0 +1,24 @@
+package io.sinkron.spi;
+
+import org.jspecify.annotations.NullMarked;
+
+/**
+ * A {@link QueueStore} or {@link MemoryStore} that can tell which data it leads to. Each member is configured with the
+ * address of its store, so a mistake can give one member another database, in which queues and caches seem empty. The
+ * members compare the ids of stores that implement this interface. A member whose id differs from the cluster's serves
+ * no queues or caches, and reports {@link io.sinkron.FindingCode#STORE_DIFFERS}.
+ */
+@NullMarked
+public interface IdentifiedStore {
+    /**
+     * Returns the id of the data that this store sees. Make the id when {@code belongsTo} finds the store empty, and
+     * keep it with the data, so that replicas and backups have it too. If the store loses all data, it gets a new id,
+     * which all members must return within five seconds.
+     *
+     * <p>The cluster's id is the one that most members return. In a tie it is the first in string order, so begin an id
+     * with its creation time. This method is called from any thread, and must answer from memory.
+     *
+     * @return up to 100 characters; empty until {@code belongsTo} has succeeded
+     */
+    String dataId();
+}
