@@ -133,7 +133,8 @@ class DifferentRedisTest {
     }
 
     private void assertServesOnlyLocks(String name) {
-        String why = assertThrows(UnavailableException.class, () -> queue(name, 0).send("m"))
+        String why = assertThrows(
+                        UnavailableException.class, () -> queue(name, 0).send("m"))
                 .getMessage();
         assertTrue(why.contains("has other data"), why);
         assertThrows(UnavailableException.class, () -> cache(name).get("k0"));
@@ -189,8 +190,8 @@ class DifferentRedisTest {
         await(() -> {
             assertEquals(List.of(), differing());
             return NAMES.stream()
-                    .allMatch(name ->
-                            finding(name, FindingCode.QUEUE_LOST_WRITES).isPresent());
+                    .allMatch(
+                            name -> finding(name, FindingCode.QUEUE_LOST_WRITES).isPresent());
         });
         fill("n2");
         assertHasAll("n3");
