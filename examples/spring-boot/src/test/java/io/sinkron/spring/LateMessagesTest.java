@@ -1,18 +1,24 @@
 package io.sinkron.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.BadRequestException;
 import io.sinkron.Codec;
 import io.sinkron.FullBudget;
 import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
+import io.sinkron.UnavailableException;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.QueueFullException;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -21,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Committed messages that take longer than their threads wait. */
+/** Committed messages that take longer than their threads wait, and the transactions that come after them. */
 @Tag("slow")
 @Timeout(120)
 class LateMessagesTest {
@@ -29,6 +35,7 @@ class LateMessagesTest {
     private final Sinkron client = cluster.addClient("shop");
     private final ConfigurableApplicationContext app = Apps.start(client);
     private final QueueSender sender = app.getBean(QueueSender.class);
+    private final MessageQueue<String> orders = cluster.node("n1").queue("orders", Codec.utf8());
     private final Logs logs = new Logs();
 
     @AfterEach
@@ -38,8 +45,26 @@ class LateMessagesTest {
         cluster.close();
     }
 
+    private static void inTransaction(Runnable work) {
+        new TransactionTemplate(new FakeTransactions()).executeWithoutResult(status -> work.run());
+    }
+
     private void commit(Object value) {
-        new TransactionTemplate(new FakeTransactions()).executeWithoutResult(status -> sender.send("orders", value));
+        inTransaction(() -> sender.send("orders", value));
+    }
+
+    /** Commits a transaction whose sends were accepted just before an outage. */
+    private void commitDuringAnOutage(List<String> values) {
+        inTransaction(() -> {
+            values.forEach(value -> sender.send("orders", value));
+            cutOff();
+        });
+    }
+
+    private void assertRefused(String reason) {
+        String message = assertThrows(UnavailableException.class, () -> commit("refused"))
+                .getMessage();
+        assertTrue(message.contains("'orders'") && message.contains(reason), message);
     }
 
     private void cutOff() {
@@ -50,9 +75,7 @@ class LateMessagesTest {
     private void assertStored(List<String> values) {
         assertEquals(
                 values,
-                cluster.node("n1").queue("orders", Codec.utf8()).receive(100, Duration.ZERO).stream()
-                        .map(Delivery::value)
-                        .toList());
+                orders.receive(100, Duration.ZERO).stream().map(Delivery::value).toList());
         assertEquals(List.of(), logs.with("may be lost"));
     }
 
@@ -66,45 +89,82 @@ class LateMessagesTest {
     }
 
     @Test
-    void messagesOutlastAnOutageInOrder() {
+    void committedMessagesOutlastAnOutageInOrderAndLaterTransactionsRollBack() {
         List<String> values = IntStream.range(0, 50).mapToObj(i -> "m" + i).toList();
-        MessageQueue<String> orders = cluster.node("n1").queue("orders", Codec.utf8());
         orders.configure(QueueSettings.defaults());
-        cutOff();
-        values.forEach(this::commit);
+        commitDuringAnOutage(values);
+        IntStream.range(0, 100).forEach(i -> assertRefused("not ready"));
         cluster.heal();
         Apps.await("all are stored", () -> orders.stats().ready() == values.size());
         assertStored(values);
     }
 
     @Test
-    void theBacklogOfAnOutageIsSentInBatchesAsFarAsTheQueueHasRoom() {
-        Sinkron member = cluster.node("n1");
-        MessageQueue<String> orders = member.queue("orders", Codec.utf8());
-        orders.configure(QueueSettings.defaults().maxLength(1_010));
-        cutOff();
-        IntStream.range(0, 1_020).forEach(i -> commit("m" + i));
-        long before = member.cluster().status().commitIndex();
-        cluster.heal();
-        Apps.await("the rest is reported", () -> logs.with("may be lost").size() == 10);
-        assertEquals(1_010, orders.stats().ready());
-        long entries = member.cluster().status().commitIndex() - before;
-        assertTrue(entries < 200, entries + " entries");
+    void aFullQueueDelaysOneMessageAndRefusesTheNextTransactions() {
+        orders.configure(QueueSettings.defaults().maxLength(1));
+        commit("first");
+        commit("second");
+        assertRefused("has not accepted the earlier messages");
+        assertThrows(UnavailableException.class, () -> sender.send("orders", "refused"));
+        inTransaction(() -> sender.send("mails", "another queue is not affected"));
+        assertEquals(1, logs.with("WARN", "'orders'", "is full").size(), logs::toString);
+
+        orders.configure(QueueSettings.defaults());
+        Apps.await("the second is stored", () -> orders.stats().ready() == 2);
+        assertStored(List.of("first", "second"));
     }
 
     @Test
-    void aBatchThatExceedsTheRoomIsSplitIntoFewSends() {
-        Sinkron member = cluster.node("n1");
-        MessageQueue<String> orders = member.queue("orders", Codec.utf8());
-        orders.configure(QueueSettings.defaults().maxLength(190));
-        cutOff();
-        IntStream.range(0, 195).forEach(i -> commit("m" + i));
-        long before = member.cluster().status().commitIndex();
-        cluster.heal();
-        Apps.await("the rest is reported", () -> logs.with("may be lost").size() == 5);
-        assertEquals(190, orders.stats().ready());
-        long entries = member.cluster().status().commitIndex() - before;
-        assertTrue(entries < 100, entries + " entries");
+    void aSendWaitsForABacklogThatMovesSlowly() throws InterruptedException {
+        orders.configure(QueueSettings.defaults().maxLength(1));
+        inTransaction(() -> IntStream.range(0, 7).forEach(i -> sender.send("orders", "m" + i)));
+        CompletableFuture<?> last = Apps.inThread(() -> {
+            commit("m7");
+            return true;
+        });
+        for (int i = 0; i < 8; i++) {
+            Delivery<String> next = orders.receive(1, Duration.ofSeconds(30)).get(0);
+            assertEquals("m" + i, next.value());
+            next.ack();
+            Thread.sleep(1_200);
+        }
+        last.join();
+    }
+
+    @Test
+    void aMessageThatExceedsItsQueuesBoundIsRefusedBeforeTheCommit() {
+        String large = "x".repeat(2_000);
+        orders.configure(QueueSettings.defaults().maxBytes(2_000));
+        assertFalse(assertThrows(QueueFullException.class, () -> commit(large)).isRetryable());
+        commit("small");
+        orders.configure(QueueSettings.defaults());
+        commit(large);
+        try (var limited = Apps.start(client, "sinkron.max-command-size=1KB")) {
+            assertThrows(
+                    BadRequestException.class,
+                    () -> inTransaction(() -> limited.getBean(QueueSender.class).send("orders", large)));
+        }
+        assertStored(List.of("small", large));
+    }
+
+    @Test
+    void aMembersCrashRefusesNoSend() {
+        try (TestCluster three = TestCluster.start(3);
+                var shop = Apps.start(three.addClient("till"))) {
+            String crashing = three.memberOf("till");
+            Sinkron other = three.node(crashing.equals("n1") ? "n2" : "n1");
+            for (int i = 0; i < 60; i++) {
+                if (i == 20) {
+                    three.kill(crashing);
+                }
+                String queue = "q" + i % 10;
+                inTransaction(() -> shop.getBean(QueueSender.class).send(queue, "order"));
+            }
+            for (int i = 0; i < 10; i++) {
+                MessageQueue<String> queue = other.queue("q" + i, Codec.utf8());
+                Apps.await("all are stored once", () -> queue.stats().ready() == 6);
+            }
+        }
     }
 
     @Test
@@ -115,13 +175,11 @@ class LateMessagesTest {
     }
 
     @Test
-    void eachMessageBeyondTheLimitOrLeftAtTheShutdownIsReportedOnce() {
-        cutOff();
-        IntStream.range(0, 20).forEach(i -> commit(new byte[1_000_000]));
-        assertEquals(4, logs.with("ERROR", "'orders' may be lost", "limit").size(), logs::toString);
+    void eachMessageThatIsLeftAtTheShutdownIsReportedOnce() {
+        commitDuringAnOutage(List.of("placed", "paid", "shipped"));
         app.close();
-        assertEquals(16, logs.with("may be lost", "stopping").size(), logs::toString);
+        assertEquals(3, logs.with("ERROR", "'orders' may be lost", "stopping").size(), logs::toString);
         client.halt();
-        assertEquals(20, logs.with("may be lost").size(), logs::toString);
+        assertEquals(3, logs.with("may be lost").size(), logs::toString);
     }
 }

@@ -204,14 +204,15 @@ class OutboxTest {
     }
 
     @Test
-    void aQueueSenderOnlyLogsThatAFullQueueHasRefusedItsMessage() throws Exception {
+    void aQueueSenderRetriesAMessageThatAFullQueueHasRefused() throws Exception {
         queue().reconfigure(settings -> settings.maxLength(1));
         queue().send("backlog");
         try (Child shop = shop(Story.QUEUE_SENDER)) {
-            awaitLog(shop, "may be lost");
-            shop.await("running");
+            awaitLog(shop, "is retried");
+            queue().reconfigure(settings -> settings.maxLength(2));
+            Apps.await("the message is stored", () -> queue().stats().ready() == 2);
         }
-        assertEquals(List.of("backlog"), received());
+        assertEquals(List.of("backlog", "order 7"), received());
     }
 
     private Child shop(Story story) throws IOException {
@@ -223,6 +224,7 @@ class OutboxTest {
                 Shop.class.getName(),
                 "--spring.datasource.url=" + database.url(),
                 "--sinkron.outbox.enabled=false",
+                "--logging.level.io.sinkron.spring=warn",
                 "--sinkron.servers=" + address));
         Manual.block(PAGE, "spring.modulith").lines().forEach(line -> arguments.add("--" + line));
         return Child.java(arguments.toArray(String[]::new));

@@ -9,7 +9,6 @@ import io.sinkron.Codec;
 import io.sinkron.FullBudget;
 import io.sinkron.Sinkron;
 import io.sinkron.UnavailableException;
-import io.sinkron.queue.QueueSettings;
 import io.sinkron.spring.OutageTest.Prices;
 import java.io.IOException;
 import java.time.Duration;
@@ -89,19 +88,11 @@ class OverloadTest {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aCommittedMessageOutlastsAShortOverload(boolean hasEarlierSendFailed) {
-        try (var app = Apps.start(node);
-                Logs logs = new Logs()) {
+    @Test
+    void aCommittedMessageOutlastsAShortOverload() {
+        try (var app = Apps.start(node)) {
             QueueSender sender = app.getBean(QueueSender.class);
-            if (hasEarlierSendFailed) {
-                node.queue("small", Codec.utf8())
-                        .configure(QueueSettings.defaults().maxLength(1));
-                commit(sender, "small");
-                commit(sender, "small");
-                assertEquals(1, logs.with("may be lost").size(), logs::toString);
-            }
+            commit(sender, "orders");
             CompletableFuture<Void> full = new CompletableFuture<>();
             CompletableFuture<Void> committed =
                     full.thenRunAsync(() -> commit(sender, "orders"), task -> new Thread(task).start());
@@ -110,7 +101,7 @@ class OverloadTest {
                 awaitBackoff();
             });
             committed.join();
-            assertEquals(1, node.queue("orders", Codec.utf8()).stats().enqueued());
+            assertEquals(2, node.queue("orders", Codec.utf8()).stats().enqueued());
         }
     }
 

@@ -59,6 +59,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.reactive.TransactionalOperator;
+import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.Disposable;
 import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
@@ -665,18 +666,35 @@ class ReactiveLockTest {
         assertFalse(Apps.isHeld(node, "a"));
     }
 
-    /** The limits that the guide names. */
+    /** A limit that the guide names. */
     @Test
-    void anOperatorWithinTheLockCommitsAfterALossAndASenderIgnoresARollback() {
+    void anOperatorWithinTheLockCommitsAfterALoss() {
         Mono<LockHandle> unseen = loseCurrent().as(TransactionalOperator.create(transactions)::transactional);
         assertInstanceOf(NotHolderException.class, failure(locked.one("a", () -> unseen)));
+        assertEquals(List.of("commit"), transactions.ends);
+    }
 
-        failure(bank.inTransaction(() -> {
-            app.getBean(QueueSender.class).send("mails", "sent");
-            return Mono.error(new ArithmeticException());
-        }));
-        assertEquals(List.of("commit", "rollback"), transactions.ends);
-        assertEquals(1, node.queue("mails", Codec.utf8()).stats().ready());
+    @Test
+    void aSendWithinAReactiveTransactionIsRefusedOnAnyThread() {
+        QueueSender sender = app.getBean(QueueSender.class);
+        Runnable send = () -> sender.send("mails", "hello");
+        for (Mono<?> call : List.of(
+                bank.inTransaction(() -> {
+                    send.run();
+                    return done();
+                }),
+                bank.inTransaction(() -> Mono.fromRunnable(send).subscribeOn(Schedulers.boundedElastic())),
+                Mono.fromRunnable(send)
+                        .subscribeOn(Schedulers.parallel())
+                        .as(TransactionalOperator.create(transactions)::transactional))) {
+            assertTrue(failure(call).getMessage().contains("sendAsync after the transaction"));
+        }
+        assertEquals(List.of("rollback", "rollback", "rollback"), transactions.ends);
+
+        send.run();
+        Mono.fromRunnable(() -> new TransactionTemplate(new FakeTransactions()).executeWithoutResult(any -> send.run()))
+                .block(PATIENCE);
+        assertEquals(2, node.queue("mails", Codec.utf8()).stats().enqueued());
     }
 
     @Test
