@@ -1,5 +1,11 @@
 package io.sinkron;
 
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.nio.file.Path;
+import java.nio.file.Files;
+import java.io.IOException;
+import io.sinkron.common.FeatureLevel;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -85,6 +91,43 @@ class ArchitectureTest {
                 .whereLayer("wal")
                 .mayOnlyBeAccessedByLayers("face", "service", "runtime")
                 .check(CORE);
+    }
+
+    /**
+     * No member serves below {@link FeatureLevel#LOWEST_SERVED}, so only the code that replays old logs, and the stores
+     * of queues, may name a lower level. This reads the sources of all modules, because the compiler inlines constants.
+     */
+    @Test
+    void onlyTheReplicatedStateAndTheStoresKnowTheLowLevels() throws IOException {
+        Pattern low = Pattern.compile("FeatureLevel\\.V[1-6]\\b|level\\(\\) [<>]=? [1-7]\\b");
+        Set<String> found = new TreeSet<>();
+        for (String module : List.of("core", "transport-inmemory", "transport-netty", "redis-store", "examples")) {
+            try (Stream<Path> files = Files.walk(Path.of("..", module))) {
+                for (Path file : files.filter(ArchitectureTest::isMainSource).toList()) {
+                    if (low.matcher(Files.readString(file)).find()) {
+                        found.add(file.getFileName().toString().replace(".java", ""));
+                    }
+                }
+            }
+        }
+        assertEquals(
+                Set.of(
+                        "Holds",
+                        "LockState",
+                        "LockTable",
+                        "NeededLevel",
+                        "QueueTable",
+                        "QueueTables",
+                        "RedisQueueStore",
+                        "ReplicatedState",
+                        "SharedSettings",
+                        "StateImage"),
+                found);
+    }
+
+    private static boolean isMainSource(Path file) {
+        String path = file.toString().replace('\\', '/');
+        return path.endsWith(".java") && path.contains("/src/main/java/") && !path.contains("/target/");
     }
 
     /** All other types for applications are data: interfaces, results, options. */

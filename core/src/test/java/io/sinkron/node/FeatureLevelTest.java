@@ -1,5 +1,18 @@
 package io.sinkron.node;
 
+import io.sinkron.machine.raft.RaftMessage.Proposals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import io.sinkron.node.state.StateCodec;
+import io.sinkron.machine.raft.RaftMessage;
+import io.sinkron.machine.lock.LockAnswer;
+import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.machine.cluster.ClusterCommand;
+import io.sinkron.common.Command.CommandBody;
+import io.sinkron.cluster.Member;
+import java.util.stream.Stream;
+import java.util.ArrayList;
+import java.util.List;
+import io.sinkron.formats.FirstLevelLog;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.sinkron.NodeId;
@@ -92,6 +105,54 @@ class FeatureLevelTest {
         assertLevel(OLD);
         group.heal(N3);
         assertLevel(OLD);
+    }
+
+    private static FirstLevelLog oldLog() {
+        return new FirstLevelLog(NodeOptions.of(N1, List.of(N1, N2, N3)), 1_000_000);
+    }
+
+    @Test
+    void anOldClusterRisesAtOnceAndOnlyToTheLowestLevelThatIsServed() {
+        group = new NodeGroup(oldLog(), options -> options);
+        group.cut(N3);
+        assertLevel(FeatureLevel.LOWEST_SERVED);
+    }
+
+    @Test
+    void noCommandIsSentOrAppendedBeforeThatRaise() {
+        FirstLevelLog log = oldLog();
+        group = new NodeGroup(log, options -> options);
+        List<CommandBody> sent = new ArrayList<>();
+        group.lose(message -> {
+            if (message instanceof RaftMessage.AppendEntries append) {
+                append.entries().stream()
+                        .filter(entry -> entry.index() > log.entries().size())
+                        .forEach(entry -> StateCodec.command(entry).ifPresent(command -> sent.add(command.body())));
+            }
+            assertFalse(message instanceof Proposals && sent.isEmpty(), "a leader of 1.1.0 would append these");
+            return false;
+        });
+        List<Long> calls = Stream.of(N1, N2, N3)
+                .map(node -> group.call(node, new LockCommand.PassTime(), 20 * SECOND))
+                .toList();
+        assertLevel(FeatureLevel.LOWEST_SERVED);
+        assertEquals(new ClusterCommand.RaiseLevel(FeatureLevel.LOWEST_SERVED), sent.get(0));
+        calls.forEach(call -> assertEquals(Optional.of(new LockAnswer.Done()), group.answer(call)));
+    }
+
+    @Test
+    void aNodeThatAnOlderLeaderTakesIntoAViewAtALowLevelStopsAndNamesTheCure() {
+        FirstLevelLog log = oldLog();
+        log.append(new ClusterCommand.PrepareView(1, List.of(new Member(N3, 2, 1))));
+        group = new NodeGroup(log, options -> options);
+        group.leader();
+        group.advance(SECOND);
+        assertEquals(
+                Map.of(
+                        N3,
+                        "the cluster has the feature level 1, this release needs 7; start the previous release on this"
+                                + " node, and run `sinkron cluster upgrade` first"),
+                group.stopped());
     }
 
     @Test

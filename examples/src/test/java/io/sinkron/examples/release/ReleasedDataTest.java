@@ -1,5 +1,6 @@
 package io.sinkron.examples.release;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.sinkron.Codec;
@@ -74,6 +75,31 @@ class ReleasedDataTest {
             assertEquals(0, Cli.run(restore, Map.of(), System.out, System.err));
             cluster.start(List.of("backup"), Optional.empty(), UnaryOperator.identity());
             check(release, cluster, "log", "snapshot", release.level() < FeatureLevel.V7);
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aCallBeforeTheNodeIsReadyWaitsUntilTheLevelIsRaised() throws Exception {
+        StoredCluster.unpack(Release.V0_1_0, "backup.zip", folder).close();
+        Path backup = folder.resolve("backup");
+        assertEquals(0, Cli.run(new String[] {"cluster", "restore", backup.toString()}, Map.of(), System.out, System.err));
+        try (Sinkron node = Sinkron.builder().node("backup").dataDirectory(backup).start()) {
+            assertTrue(node.locks().runOnce("report", 1, lock -> {}));
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void aMemberThatMissedTheRaiseFormsAMajorityWithOneThatSawIt() throws Exception {
+        List<String> members = List.of("n1", "n2", "n3");
+        try (StoredCluster cluster = StoredCluster.unpack(Release.V0_1_0, "directories.zip", folder)) {
+            cluster.start(List.of("n1", "n2"), members, Optional.empty(), UnaryOperator.identity());
+            cluster.halt();
+            cluster.start(List.of("n2", "n3"), members, Optional.empty(), UnaryOperator.identity());
+            for (String half : List.of("snapshot", "log")) {
+                new Contents(cluster.nodes.get(1), half, cluster.facts).check(false);
+            }
         }
     }
 

@@ -61,8 +61,14 @@ final class StoredCluster implements AutoCloseable {
 
     /** Starts a node over TCP for each name, on the directory of that name, and waits until all serve. */
     void start(List<String> names, Optional<String> redis, UnaryOperator<Sinkron.Builder> options) throws IOException {
+        start(names, names, redis, options);
+    }
+
+    /** Starts only some of the members. */
+    void start(List<String> names, List<String> members, Optional<String> redis, UnaryOperator<Sinkron.Builder> options)
+            throws IOException {
         Map<String, String> addresses = new TreeMap<>();
-        for (String name : names) {
+        for (String name : members) {
             addresses.put(name, "127.0.0.1:" + LocalNodes.freePorts(1).get(0));
         }
         for (String name : names) {

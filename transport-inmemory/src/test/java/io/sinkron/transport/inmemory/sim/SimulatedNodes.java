@@ -75,7 +75,7 @@ public final class SimulatedNodes implements AutoCloseable {
     /** Starts three nodes in the world of another seed. */
     public SimulatedNodes(Memory memory, UnaryOperator<NodeOptions> change, long seed) {
         this(change, memory, 3, seed);
-        awaitReady();
+        start().awaitReady();
     }
 
     /** Starts another number of nodes, in the world of another seed. */
@@ -90,7 +90,7 @@ public final class SimulatedNodes implements AutoCloseable {
 
     SimulatedNodes(int count, long seed, Memory memory, UnaryOperator<NodeOptions> change) {
         this(change, memory, count, seed);
-        awaitReady();
+        start().awaitReady();
     }
 
     /** Starts three nodes under an observer's eyes. */
@@ -101,12 +101,17 @@ public final class SimulatedNodes implements AutoCloseable {
     /** Starts three nodes with changed options under an observer's eyes. */
     SimulatedNodes(Memory memory, UnaryOperator<NodeOptions> change, WorldObserver observer) {
         this(change, memory, 3, SEED, observer);
-        awaitReady();
+        start().awaitReady();
     }
 
     /** Starts three nodes without waiting for them, as they may never be ready. */
     public static SimulatedNodes starting(UnaryOperator<NodeOptions> change) {
-        return new SimulatedNodes(change, Memory.REPLICATED, 3, SEED);
+        return new SimulatedNodes(change, Memory.REPLICATED, 3, SEED).start();
+    }
+
+    /** Creates nodes with empty disks, which the test starts. */
+    static SimulatedNodes stopped(int count, long seed) {
+        return new SimulatedNodes(options -> options, Memory.REPLICATED, count, seed);
     }
 
     private SimulatedNodes(
@@ -132,8 +137,12 @@ public final class SimulatedNodes implements AutoCloseable {
             }
             node.application(process -> {}, Duration.ofSeconds(30));
             nodes.add(node);
-            node.start();
         }
+    }
+
+    private SimulatedNodes start() {
+        nodes.forEach(SimulatedNode::start);
+        return this;
     }
 
     /** Returns the default options of a founder, with a small budget. */

@@ -1,5 +1,12 @@
 package io.sinkron.transport.inmemory.sim.world;
 
+import java.util.Optional;
+import java.util.List;
+import java.io.UncheckedIOException;
+import java.io.IOException;
+import io.sinkron.spi.LogEntry;
+import io.sinkron.spi.LogBatch;
+import io.sinkron.spi.HardState;
 import io.sinkron.NodeId;
 import java.util.Collection;
 import java.util.Locale;
@@ -92,6 +99,18 @@ public final class NodeDisk {
     /** Whether another disk is in its place. */
     public boolean isForeign() {
         return storage.isForeign();
+    }
+
+    /** Writes the log of an earlier start to the empty disk, while the node is down. */
+    public void write(HardState state, List<LogEntry> entries) {
+        try {
+            storage.start();
+            storage.store().append(new LogBatch(Optional.of(state), 0, entries));
+            storage.store().sync();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        storage.crash(false);
     }
 
     /** Replaces it by an empty one, while the node is down. */
