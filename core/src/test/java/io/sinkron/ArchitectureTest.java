@@ -1,11 +1,5 @@
 package io.sinkron;
 
-import java.util.TreeSet;
-import java.util.regex.Pattern;
-import java.nio.file.Path;
-import java.nio.file.Files;
-import java.io.IOException;
-import io.sinkron.common.FeatureLevel;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
@@ -26,6 +20,7 @@ import com.tngtech.archunit.lang.ConditionEvents;
 import com.tngtech.archunit.lang.SimpleConditionEvent;
 import com.tngtech.archunit.lang.syntax.ArchRuleDefinition;
 import com.tngtech.archunit.library.Architectures;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.node.Call;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.node.core.Node;
@@ -33,12 +28,17 @@ import io.sinkron.runtime.EventLoop;
 import io.sinkron.runtime.LocalNode;
 import io.sinkron.runtime.Port;
 import io.sinkron.service.Operation;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 

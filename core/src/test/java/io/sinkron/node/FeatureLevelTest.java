@@ -1,26 +1,26 @@
 package io.sinkron.node;
 
-import io.sinkron.machine.raft.RaftMessage.Proposals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
-import io.sinkron.node.state.StateCodec;
-import io.sinkron.machine.raft.RaftMessage;
-import io.sinkron.machine.lock.LockAnswer;
-import io.sinkron.machine.lock.LockCommand;
-import io.sinkron.machine.cluster.ClusterCommand;
-import io.sinkron.common.Command.CommandBody;
-import io.sinkron.cluster.Member;
-import java.util.stream.Stream;
-import java.util.ArrayList;
-import java.util.List;
-import io.sinkron.formats.FirstLevelLog;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.sinkron.NodeId;
+import io.sinkron.cluster.Member;
 import io.sinkron.cluster.MembershipChange;
+import io.sinkron.common.Command.CommandBody;
 import io.sinkron.common.FeatureLevel;
+import io.sinkron.formats.FirstLevelLog;
+import io.sinkron.machine.cluster.ClusterCommand;
+import io.sinkron.machine.lock.LockAnswer;
+import io.sinkron.machine.lock.LockCommand;
+import io.sinkron.machine.raft.RaftMessage;
+import io.sinkron.machine.raft.RaftMessage.Proposals;
+import io.sinkron.node.state.StateCodec;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** A cluster with nodes of two releases uses a feature level that all members support. */

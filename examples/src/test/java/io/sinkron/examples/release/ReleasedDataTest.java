@@ -1,7 +1,7 @@
 package io.sinkron.examples.release;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
@@ -83,8 +83,10 @@ class ReleasedDataTest {
     void aCallBeforeTheNodeIsReadyWaitsUntilTheLevelIsRaised() throws Exception {
         StoredCluster.unpack(Release.V0_1_0, "backup.zip", folder).close();
         Path backup = folder.resolve("backup");
-        assertEquals(0, Cli.run(new String[] {"cluster", "restore", backup.toString()}, Map.of(), System.out, System.err));
-        try (Sinkron node = Sinkron.builder().node("backup").dataDirectory(backup).start()) {
+        assertEquals(
+                0, Cli.run(new String[] {"cluster", "restore", backup.toString()}, Map.of(), System.out, System.err));
+        try (Sinkron node =
+                Sinkron.builder().node("backup").dataDirectory(backup).start()) {
             assertTrue(node.locks().runOnce("report", 1, lock -> {}));
         }
     }

@@ -39,7 +39,8 @@ import org.junit.jupiter.api.Test;
 
 /** Members start from a log of feature level 1, and crash around the entry that raises the level. */
 class FirstLevelStartTest {
-    private static final CacheConfig<String, String> PAGES = CacheConfig.builder("pages").build();
+    private static final CacheConfig<String, String> PAGES =
+            CacheConfig.builder("pages").build();
     private static final long VERSION = 1L << 32;
 
     @Test
@@ -70,9 +71,9 @@ class FirstLevelStartTest {
                 }
                 nodes.machines().forEach(SimulatedNode::start);
                 check(nodes, random.nextInt(3), token);
-                                    assertEquals(
-                            Optional.of("loaded"),
-                            nodes.call(0, () -> nodes.node(0).cache(PAGES).get("page")));
+                assertEquals(
+                        Optional.of("loaded"),
+                        nodes.call(0, () -> nodes.node(0).cache(PAGES).get("page")));
             }
         });
     }
@@ -145,11 +146,19 @@ class FirstLevelStartTest {
         nodes.until(() -> nodes.node(at).cluster().isReady());
         nodes.run(at, () -> {
             assertEquals(
-                    FeatureLevel.LOWEST_SERVED, nodes.node(at).cluster().status().level());
+                    FeatureLevel.LOWEST_SERVED,
+                    nodes.node(at).cluster().status().level());
             assertEquals(
                     token,
-                    nodes.node(at).locks().administration().status("held").holders().get(0).token());
-            List<Delivery<String>> jobs = nodes.node(at).queue("jobs", Codec.utf8()).receive(2, ofSeconds(5));
+                    nodes.node(at)
+                            .locks()
+                            .administration()
+                            .status("held")
+                            .holders()
+                            .get(0)
+                            .token());
+            List<Delivery<String>> jobs =
+                    nodes.node(at).queue("jobs", Codec.utf8()).receive(2, ofSeconds(5));
             assertEquals(List.of("job"), jobs.stream().map(Delivery::value).toList());
         });
     }

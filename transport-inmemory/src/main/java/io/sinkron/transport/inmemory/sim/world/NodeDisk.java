@@ -1,15 +1,15 @@
 package io.sinkron.transport.inmemory.sim.world;
 
-import java.util.Optional;
-import java.util.List;
-import java.io.UncheckedIOException;
-import java.io.IOException;
-import io.sinkron.spi.LogEntry;
-import io.sinkron.spi.LogBatch;
-import io.sinkron.spi.HardState;
 import io.sinkron.NodeId;
+import io.sinkron.spi.HardState;
+import io.sinkron.spi.LogBatch;
+import io.sinkron.spi.LogEntry;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Collection;
+import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 
 /** Damages or replaces a node's disk from outside. Not thread-safe. */
 public final class NodeDisk {
