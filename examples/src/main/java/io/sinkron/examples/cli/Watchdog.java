@@ -2,6 +2,7 @@ package io.sinkron.examples.cli;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Locale;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -15,7 +16,9 @@ final class Watchdog {
      * {@code $0} is the job's mark, and the last line of input is the command's process id. A process is stopped before
      * its children are listed, so that it starts no others. Linux lists them in /proc, and other systems have pgrep.
      */
-    private static final String SCRIPT = """
+    private static final String SCRIPT = String.format(
+            Locale.ROOT,
+            """
             trap '' HUP INT QUIT TERM USR1 USR2
             while read -r line; do command=$line; done
             end() {
@@ -27,8 +30,8 @@ final class Watchdog {
                 for each in $command $(grep -lsF "$0" /proc/[0-9]*/environ | cut -d/ -f3); do end "$each"; done
                 command=
             done
-            """.formatted(
-                    Job.SHOWS_VARIABLES ? "grep -lsx \"PPid:.$1\" /proc/[0-9]*/status | cut -d/ -f3" : "pgrep -P $1");
+            """,
+            Job.SHOWS_VARIABLES ? "grep -lsx \"PPid:.$1\" /proc/[0-9]*/status | cut -d/ -f3" : "pgrep -P $1");
 
     /** Null on a platform without a shell. */
     private final @Nullable Process shell;

@@ -2,7 +2,7 @@ package io.sinkron.examples.credentials;
 
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -64,7 +64,7 @@ final class Keytool {
             Process keytool =
                     new ProcessBuilder(command).redirectErrorStream(true).start();
             keytool.getOutputStream().close();
-            String output = new String(keytool.getInputStream().readAllBytes(), Charset.defaultCharset());
+            String output = new String(keytool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
             if (keytool.waitFor() != 0) {
                 throw new IOException("cannot create the certificate of " + identity.subject() + " for "
                         + identity.names() + ": " + output.strip());
