@@ -127,7 +127,11 @@ public final class Manual {
     }
 
     public static List<Block> blocks(String page) {
-        String text = file(page);
+        return blocks(page, file(page));
+    }
+
+    /** Returns the blocks of a page that has this text. */
+    public static List<Block> blocks(String page, String text) {
         return BLOCK.matcher(text)
                 .results()
                 .map(found -> new Block(

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.FreePorts;
 import io.sinkron.Sinkron;
+import io.sinkron.release.ReleasedManual;
 import io.sinkron.transport.netty.NettyTransport;
 import java.io.BufferedReader;
 import java.io.File;
@@ -12,8 +13,6 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Assumptions;
@@ -86,8 +85,7 @@ class MixedReleasesTest {
 
     @Test
     void bothEvictEachOthersEntriesWithAndWithoutAVersion() throws IOException {
-        List<String> releases = Files.readAllLines(Path.of("../../.config/releases.txt"));
-        String latest = releases.get(releases.size() - 1).split(" ", -1)[0];
+        String latest = new ReleasedManual().version();
         String classPath =
                 jar("sinkron.starter." + latest) + jar("sinkron.jar." + latest) + System.getProperty("java.class.path");
         String address = "127.0.0.1:" + FreePorts.next();

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Manual;
 import io.sinkron.Manual.Block;
 import io.sinkron.Sinkron;
+import io.sinkron.release.ReleasedManual;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -64,6 +65,14 @@ class SnippetsTest {
         Sinkron node = Sinkron.inMemory();
         return blocks.stream()
                 .map(block -> DynamicTest.dynamicTest(block.toString(), () -> start(block, node)))
+                .onClose(node::close);
+    }
+
+    @TestFactory
+    Stream<DynamicTest> theBeansAndYamlOfTheLatestReleaseStart() throws Exception {
+        Sinkron node = Sinkron.inMemory();
+        return new ReleasedManual()
+                .tests(block -> block.isBean() || isSpringYaml(block), block -> start(block, node))
                 .onClose(node::close);
     }
 

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Manual;
 import io.sinkron.Manual.Block;
 import io.sinkron.Sinkron;
+import io.sinkron.release.ReleasedManual;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.nio.file.Files;
@@ -38,6 +39,15 @@ class SnippetsTest {
         Sinkron node = Sinkron.inMemory();
         return snippets.stream()
                 .map(snippet -> DynamicTest.dynamicTest(snippet.toString(), () -> run(snippet.code(), node)))
+                .onClose(node::close);
+    }
+
+    @TestFactory
+    @Tag("slow")
+    Stream<DynamicTest> theSnippetsAndExamplesOfTheLatestReleaseRun() throws Exception {
+        Sinkron node = Sinkron.inMemory();
+        return new ReleasedManual()
+                .tests(block -> block.isSnippet() && !block.isBean(), block -> run(block.code(), node))
                 .onClose(node::close);
     }
 
