@@ -22,8 +22,7 @@ import org.jspecify.annotations.NullMarked;
  * recorded. Further jobs run without a record, and 2,000 of those can still be paused or rerun. The record of a job
  * that is no longer scheduled expires after 14 days or more, unless the job is paused.
  *
- * <p>All calls need feature level 6, and throw an {@link IllegalArgumentException} below it. A client with restricted
- * rights needs the right to the job's lock. Thread-safe.
+ * <p>A client with restricted rights needs the right to the job's lock. Thread-safe.
  */
 @NullMarked
 public interface JobAdministration {
@@ -72,7 +71,7 @@ public interface JobAdministration {
      * job has no effect.
      *
      * <p>The cluster treats every tick of a paused job as if it had already run. So {@code runOnce} and
-     * {@code runUntilDone} return false for this name, and instances of older releases obey the pause too.
+     * {@code runUntilDone} return false for this name.
      *
      * @param name the job's name
      * @return its new status
@@ -114,8 +113,7 @@ public interface JobAdministration {
      * run follows the job's usual rules for its lock and for retries.
      *
      * <p>This method doesn't wait for the run; watch {@link JobStatus#lastRun}. An instance notices the request within
-     * five seconds, or later if it has more than 250 jobs. The request expires after a minute. Releases before 0.7.0
-     * don't react to it.
+     * five seconds, or later if it has more than 250 jobs. The request expires after a minute.
      *
      * <p>Spring's {@code @RunOnce} computes the latest tick from the job's current schedule, which has two consequences:
      *

@@ -32,8 +32,7 @@ public record LockStatus(String lock, List<Holder> holders, List<Waiter> waiters
      * @param token the fencing token of the hold
      * @param holds how often it has taken the lock and not given it back, from 1
      * @param label the {@linkplain LockRequest#label(String) label} of the request that began the hold; by default the
-     *     names of its node and thread. Empty below feature level 3, and at a client whose member runs a release before
-     *     0.4.0
+     *     names of its node and thread
      */
     public record Holder(LockOwner owner, LockMode mode, long token, int holds, String label) {
         /**
@@ -57,7 +56,7 @@ public record LockStatus(String lock, List<Holder> holders, List<Waiter> waiters
      * @param position its place in the lock's queue, from 1
      * @param waitedMillis how long it has waited, in milliseconds
      * @param label the {@linkplain LockRequest#label(String) label} of its request; by default the names of its node and
-     *     thread. Empty at a client whose member runs a release before 0.4.0
+     *     thread
      */
     public record Waiter(LockOwner owner, LockMode mode, int position, long waitedMillis, String label) {
         /**

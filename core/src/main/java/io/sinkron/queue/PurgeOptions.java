@@ -28,7 +28,7 @@ public final class PurgeOptions {
 
     /**
      * Sets whether the purge also removes the redriven messages that still wait in the queue, whatever their targets
-     * are. Use it after a mistaken redrive. It needs feature level 5. If a redrive is stuck on a message that is too
+     * are. Use it after a mistaken redrive. If a redrive is stuck on a message that is too
      * large for the target, raise the target's {@code maxBytes} instead, because this option would also remove the
      * messages that wait behind the large one.
      *

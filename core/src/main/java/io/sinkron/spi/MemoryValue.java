@@ -18,7 +18,7 @@ import java.util.Objects;
  * @param recent the last writes that came with an idempotency key, oldest first; a bounded list
  */
 public record MemoryValue(long version, boolean deleted, Bytes value, long expiresAtMillis, List<RecentWrite> recent) {
-    /** The most writes remembered for a key: in all up to feature level 2, then of applications and of clients each. */
+    /** The most writes remembered for a key, of applications and of clients each. */
     public static final int MAX_RECENT = 16;
 
     /** The value of a key that was never written: version 0, absent. */

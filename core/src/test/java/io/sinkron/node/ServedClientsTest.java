@@ -135,12 +135,13 @@ class ServedClientsTest {
                 received(Status.class).get(0).appliedIndex());
     }
 
-    /** A client of release 0.4.0 would otherwise wait for a lock before each load of a Spring cache. */
     @Test
-    void aHungDiskIsToldWithTheLocksAmongItsServices() {
+    void aHungDiskIsToldWithTheServicesThatItStops() {
         group.members.step(follower, new Input.StoreTroubles(List.of(FindingCode.DISK_HANGS.finding("n1", "hangs"))));
         group.members.settle();
-        assertTrue(received(Status.class).get(0).storeFindings().get(0).stops(ServiceKind.LOCKS));
+        assertEquals(
+                Set.of(ServiceKind.QUEUES, ServiceKind.CACHES),
+                received(Status.class).get(0).storeFindings().get(0).services());
     }
 
     @Test

@@ -207,7 +207,7 @@ final class JobCommand {
                 return "The job is overdue too, so check that an instance that schedules it is running";
             } else if (!job.has("next_due_ms")) {
                 return "No instance has announced a next tick: the schedule has ended, or the job is run by direct calls"
-                        + " of runOnce or by a release before 0.7.0";
+                        + " of runOnce";
             }
             return "If the job's schedule has changed since its last run, a @RunOnce job can't be rerun before its"
                     + " next tick at " + time(job.path("next_due_ms"))

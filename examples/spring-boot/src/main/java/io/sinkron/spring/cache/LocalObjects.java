@@ -23,7 +23,7 @@ import org.springframework.util.ConcurrentLruCache;
  */
 @NullMarked
 final class LocalObjects {
-    /** The first byte of a token. No JSON begins with it, so release 0.2.0 treats a token as a missing entry. */
+    /** The first byte of a token. No JSON begins with it. */
     private static final byte TOKEN = '!';
 
     private static final int TOKEN_BYTES = 1 + Long.BYTES;
