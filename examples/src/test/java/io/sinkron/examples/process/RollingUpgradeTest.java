@@ -9,6 +9,7 @@ import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.LocalRedis;
 import io.sinkron.examples.testkit.Program;
 import io.sinkron.examples.testkit.Release;
+import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -25,18 +26,21 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Three servers of a release get the present code one by one under load, return to the release, and get the
- * present code for good. Those of the latest release are an open cluster, with {@code SINKRON_INSECURE=true}.
+ * present code for good. Java clients of both releases work meanwhile.
+ * Those of the latest release are an open cluster, with {@code SINKRON_INSECURE=true}.
  */
 @Tag("slow")
 @Tag("compatibility")
 class RollingUpgradeTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final String CLASSES = System.getProperty("java.class.path");
 
     @TempDir
     private Path directory;
 
     private ServerProcesses servers;
     private LoadWorkers load;
+    private List<ClientLoad> clients;
 
     @Test
     void nothingIsLostInTheClustersOwnStores() throws Exception {
@@ -45,24 +49,12 @@ class RollingUpgradeTest {
 
     @Test
     @Tag("long")
-    void nothingIsLostWhenAFeatureLevelIsSkipped() throws Exception {
-        rollOutTwice(Release.V0_6_0, List.of());
-    }
-
-    @Test
-    @Tag("long")
-    void nothingIsLostWhenTheRulesOfQueuesChange() throws Exception {
-        rollOutTwice(Release.V0_4_0, List.of());
-    }
-
-    @Test
-    @Tag("long")
-    void nothingIsLostFromTheFirstRelease() throws Exception {
-        rollOutTwice(Release.V0_1_0, List.of());
+    void nothingIsLostFromTheOldestRelease() throws Exception {
+        rollOutTwice(Release.V0_9_0, List.of());
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"V0_9_0", "V1_1_0"})
     @Tag("long")
     void nothingIsLostInRedis(Release release) throws Exception {
         try (LocalRedis redis = LocalRedis.start()) {
@@ -72,9 +64,13 @@ class RollingUpgradeTest {
 
     private void rollOutTwice(Release release, List<String> options) throws Exception {
         try (ServerProcesses started = release == Release.LATEST
-                ? ServerProcesses.open(directory, release.code(), options)
-                : new ServerProcesses(directory, release.code(), options)) {
+                        ? ServerProcesses.open(directory, release.code(), options)
+                        : new ServerProcesses(directory, release.code(), options);
+                ClientLoad released =
+                        new ClientLoad(release.jar() + File.pathSeparator + CLASSES, started.addresses());
+                ClientLoad present = new ClientLoad(CLASSES, started.addresses())) {
             servers = started;
+            clients = List.of(released, present);
             List<ApiCaller> nodes = IntStream.range(0, ServerProcesses.COUNT)
                     .mapToObj(servers::node)
                     .toList();
@@ -90,9 +86,7 @@ class RollingUpgradeTest {
             load.start();
             try {
                 replace(0, Program.PRESENT);
-                if (release.level() < FeatureLevel.HIGHEST) {
-                    assertTheLevelCannotRise(release);
-                }
+                assertTheLevelCannotRise(release);
                 replace(1, Program.PRESENT);
                 replace(2, Program.PRESENT);
                 if (options.isEmpty()) {
@@ -111,7 +105,7 @@ class RollingUpgradeTest {
                     assertEquals(0, upgrade.await(PATIENCE), upgrade.err()::toString);
                     assertEquals(List.of("level=" + FeatureLevel.HIGHEST), upgrade.out());
                 }
-                load.awaitProgress();
+                awaitProgress();
             } finally {
                 load.stop();
             }
@@ -126,9 +120,7 @@ class RollingUpgradeTest {
                             .body()
                             .at("/holders/0/token")
                             .asLong());
-            if (release.level() < FeatureLevel.HIGHEST) {
-                assertTheReleaseCannotReturn(release);
-            }
+            assertTheReleaseCannotReturn(release);
         }
     }
 
@@ -147,7 +139,14 @@ class RollingUpgradeTest {
         servers.node(index)
                 .call("POST", "/cluster/leader?timeout_ms=25000", "{'to':'" + ServerProcesses.id(index) + "'}")
                 .is(200);
+        awaitProgress();
+    }
+
+    private void awaitProgress() throws Exception {
         load.awaitProgress();
+        for (ClientLoad client : clients) {
+            client.awaitProgress();
+        }
     }
 
     /** Lets the logs grow until every node has written a snapshot, which the release must read. */

@@ -12,6 +12,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Three server processes with directories of their own, each of which can be killed and started again. */
 final class ServerProcesses implements AutoCloseable {
@@ -144,6 +146,13 @@ final class ServerProcesses implements AutoCloseable {
         return callers.get(index);
     }
 
+    /** Returns the addresses for a Java client. */
+    String addresses() {
+        return IntStream.range(0, COUNT)
+                .mapToObj(i -> hosts.address(i) + ":" + ports.get(i))
+                .collect(Collectors.joining(","));
+    }
+
     /** Where a node serves HTTP. */
     int httpPort(int index) {
         return ports.get(COUNT + index);
@@ -180,6 +189,19 @@ final class ServerProcesses implements AutoCloseable {
     void restart(int index, List<String> code) throws IOException, InterruptedException {
         programs.set(index, start(index, code));
         awaitReady(index);
+    }
+
+    /** Stops all nodes, starts them with this code, and waits until they serve. */
+    void restartAll(List<String> code) throws IOException, InterruptedException {
+        for (int i = 0; i < COUNT; i++) {
+            stop(i);
+        }
+        for (int i = 0; i < COUNT; i++) {
+            programs.set(i, start(i, code));
+        }
+        for (int i = 0; i < COUNT; i++) {
+            awaitReady(i);
+        }
     }
 
     private void awaitReady(int index) throws InterruptedException {

@@ -1,10 +1,8 @@
 package io.sinkron.examples.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.sinkron.BadRequestException;
 import io.sinkron.Sinkron;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.examples.testkit.LocalNodes;
@@ -18,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,14 +36,9 @@ class MixedClientsTest {
     @TempDir
     private Path releasedTour;
 
-    /** The first release had no clients. */
-    static Stream<Release> olderReleasesWithClients() {
-        return Release.older().stream().filter(release -> release != Release.V0_1_0);
-    }
-
     @Tag("long")
     @ParameterizedTest
-    @MethodSource("olderReleasesWithClients")
+    @MethodSource(Release.OLDER)
     void olderClientsWorkWithPresentMembers(Release release) throws Exception {
         releasedClientsWorkWithPresentMembers(release);
     }
@@ -68,9 +60,9 @@ class MixedClientsTest {
 
     @Test
     @Tag("long")
-    void presentClientsWorkWithMembersOfTheFormerClientVersion() throws Exception {
-        String result = tour(Release.V0_4_0.code(), PRESENT_CLASSES, Release.V0_4_0.level());
-        assertTrue(result.startsWith("level " + Release.V0_4_0.level() + " by "), result);
+    void presentClientsWorkWithMembersOfTheOldestRelease() throws Exception {
+        String result = tour(Release.V0_9_0.code(), PRESENT_CLASSES, Release.V0_9_0.level());
+        assertTrue(result.startsWith("level " + Release.V0_9_0.level() + " by "), result);
     }
 
     /** Returns a class path with a release's library and the tour of its commit, which calls that library's internals. */
@@ -109,25 +101,16 @@ class MixedClientsTest {
             server.awaitLine(line -> line.startsWith("ready "), PATIENCE);
             try (Program tour = Program.start(List.of(), client, Map.of(), address, String.valueOf(level))) {
                 assertEquals(0, tour.await(PATIENCE), () -> String.join("\n", tour.err()) + server.out());
-                discardRedriven(address, level);
+                try (Sinkron present = ClientTour.connect(address)) {
+                    assertEquals(
+                            1,
+                            present.queues()
+                                    .purge("source", PurgeOptions.defaults().discardRedriven(true)));
+                }
                 return tour.out().stream()
                         .filter(line -> line.startsWith("level "))
                         .findFirst()
                         .orElseThrow();
-            }
-        }
-    }
-
-    /** A member that can't read the request would close the connection, so the client must refuse it by itself. */
-    private static void discardRedriven(String address, int level) throws Exception {
-        PurgeOptions discard = PurgeOptions.defaults().discardRedriven(true);
-        try (Sinkron client = ClientTour.connect(address)) {
-            if (level >= FeatureLevel.V5) {
-                assertEquals(1, client.queues().purge("source", discard));
-            } else if (client.cluster().status().level() < FeatureLevel.V5) {
-                Exception refused = assertThrows(
-                        BadRequestException.class, () -> client.queues().purge("large", discard));
-                assertTrue(refused.getMessage().contains("discardRedriven needs version 4"), refused.getMessage());
             }
         }
     }

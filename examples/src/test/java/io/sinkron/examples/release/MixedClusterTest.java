@@ -23,6 +23,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Properties;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -37,10 +38,9 @@ class MixedClusterTest {
     private Path folder;
 
     @Tag("long")
-    @ParameterizedTest
-    @MethodSource(Release.OLDER)
-    void anOlderReleaseReachesTheSameStateToo(Release release) throws Exception {
-        bothReleasesReachTheSameState(release);
+    @Test
+    void theOldestReleaseReachesTheSameStateToo() throws Exception {
+        bothReleasesReachTheSameState(Release.V0_9_0);
     }
 
     @ParameterizedTest
@@ -87,14 +87,9 @@ class MixedClusterTest {
             old.kill();
             Contents.await(() -> first.cluster().isReady()
                     && first.cluster().status().active().members().size() == 2);
-            if (release.level() < FeatureLevel.HIGHEST) {
-                String refusal = assertThrows(UnavailableException.class, first.cluster()::upgrade)
-                        .getMessage();
-                assertTrue(refusal.contains("member old is down"), refusal);
-            } else {
-                // There is no level to raise, so a member that is down is no obstacle.
-                first.cluster().upgrade();
-            }
+            String refusal = assertThrows(UnavailableException.class, first.cluster()::upgrade)
+                    .getMessage();
+            assertTrue(refusal.contains("member old is down"), refusal);
             first.cluster().remove("old");
             Contents.await(() -> first.cluster().status().level() == FeatureLevel.HIGHEST);
         }
