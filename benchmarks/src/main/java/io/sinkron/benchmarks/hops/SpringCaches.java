@@ -6,10 +6,13 @@ import io.sinkron.Codec;
 import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.cache.CacheConfig;
+import io.sinkron.spring.cache.CacheRoutes;
 import io.sinkron.spring.cache.CacheSetup;
 import io.sinkron.spring.cache.SinkronCacheManager;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.cache.annotation.AnnotationCacheOperationSource;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.Cacheable;
@@ -45,11 +48,11 @@ final class SpringCaches {
                 node,
                 type -> Codec.of(
                         "json", json::writeValueAsBytes, bytes -> json.readValue(bytes, json.constructType(type))),
-                name -> new CacheSetup(ENTRIES, null, false, true, null, ""),
+                name -> new CacheSetup(ENTRIES, null, false, true, null, "", false),
                 true);
         CacheInterceptor interceptor = new CacheInterceptor();
         interceptor.setCacheOperationSource(new AnnotationCacheOperationSource());
-        SinkronCacheManager.serve(interceptor, manager);
+        new CacheRoutes(new DefaultListableBeanFactory(), manager, List.of(interceptor)).afterPropertiesSet();
         interceptor.afterSingletonsInstantiated();
         ProxyFactory proxies = new ProxyFactory(new Shop());
         proxies.addAdvice(interceptor);

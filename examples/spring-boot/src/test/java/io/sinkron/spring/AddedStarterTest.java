@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.benmanes.caffeine.cache.Caffeine;
@@ -232,18 +233,21 @@ class AddedStarterTest {
                     logs::toString);
         }
         beans.removeIf(name -> name.contains("EntityManagerFactoryDependsOn"));
+        assertRefused(provider, setting, with(parts, cluster));
         try (Logs logs = new Logs();
-                var client = start(provider, with(parts, cluster))) {
+                var client = start(provider, with(with(parts, cluster), "spring.cache.type=sinkron"))) {
             assertEquals(Set.of(), missing(beans, client));
             assertInstanceOf(SinkronCacheManager.class, client.getBean(CacheManager.class));
             assertEquals(List.of(100, 100, 200), answers(client));
             assertEquals(1, logs.with("Spring's caches").size(), logs::toString);
-            assertEquals(
-                    1,
-                    logs.with("WARN", setting, "spring.cache.type=" + provider.type)
-                            .size(),
-                    logs::toString);
+            assertEquals(List.of(), logs.with("WARN", "spring.cache.type"));
         }
+    }
+
+    private static void assertRefused(Provider provider, String setting, Object... parts) {
+        String refusal = assertThrows(IllegalStateException.class, () -> start(provider, parts))
+                .getMessage();
+        assertTrue(refusal.contains(setting) && refusal.contains("spring.cache.type=" + provider.type), refusal);
     }
 
     private static Set<String> missing(Set<String> beans, ConfigurableApplicationContext app) {
@@ -303,7 +307,7 @@ class AddedStarterTest {
                 Apps.await("the other instance has the value", () -> elsewhere.get("tea") != null);
             }
             // Redis's cache can't store these records, so this application has its Redis for something else.
-            assertTakenOver("WARN", Provider.REDIS, address, Catalog.class);
+            assertTakenOver(Provider.REDIS, address, Catalog.class);
         } finally {
             redis.destroyForcibly().waitFor();
         }
@@ -330,28 +334,28 @@ class AddedStarterTest {
         return redis;
     }
 
-    private static void assertTakenOver(String level, Provider provider, Object... parts) {
+    private static void assertTakenOver(Provider provider, Object... parts) {
         try (Logs logs = new Logs();
                 var app = start(provider, parts)) {
             assertInstanceOf(SinkronCacheManager.class, app.getBean(CacheManager.class));
             assertEquals(
-                    1, logs.with(level, "spring.cache.type=" + provider.type).size(), logs::toString);
+                    1, logs.with("INFO", "spring.cache.type=" + provider.type).size(), logs::toString);
         }
     }
 
     @Test
     void aProviderThatIsOnlyOnTheClassPathChangesNothing() {
-        assertTakenOver("INFO", Provider.JCACHE, Regions.class);
-        assertTakenOver("INFO", Provider.CAFFEINE, "spring.cache.caffeine.spec=maximumSize=5");
-        // Nothing connects to Redis here. The warning is for its shared cache, which becomes that of one process.
-        assertTakenOver("WARN", Provider.REDIS, "spring.cache.redis.time-to-live=1m");
+        assertTakenOver(Provider.JCACHE, Regions.class);
+        assertTakenOver(Provider.CAFFEINE, "spring.cache.caffeine.spec=maximumSize=5");
+        // Nothing connects to Redis here.
+        assertTakenOver(Provider.REDIS, "spring.cache.redis.time-to-live=1m");
     }
 
     @Test
-    void aPropertyOrABeanOfSinkronAsksForItsCaches() {
+    void aPropertyOrABeanOfSinkronBesideAConfiguredProviderNeedsAChoice() {
         SinkronCustomizer customizer = builder -> {};
         for (Object wish : List.of("sinkron.cache-defaults.max-entries=5", customizer, server)) {
-            assertTakenOver("WARN", Provider.CAFFEINE, Expiry.class, wish);
+            assertRefused(Provider.CAFFEINE, "the bean expiry", Expiry.class, wish);
         }
     }
 }

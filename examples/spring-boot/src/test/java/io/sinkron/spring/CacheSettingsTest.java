@@ -28,6 +28,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.cache.CacheManager;
@@ -102,6 +104,33 @@ class CacheSettingsTest {
         @Cacheable("results")
         public String result(int query) {
             return "x".repeat(100_000);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            # the application sets                       | minutes until a result expires, or 0 for never
+            sinkron.caches.results.max-entries=9         | 60
+            sinkron.caches.results.keep-loaded=false     | 60
+            sinkron.caches.results.max-idle=1d           | 60
+            sinkron.caches.results.time-to-live=2h       | 120
+            spring.cache.caffeine.spec=expireAfterWrite=2h | 120
+            sinkron.caches.results.time-to-live=0        | 0
+            sinkron.cache-defaults.time-to-live=0        | 0
+            spring.cache.redis.time-to-live=0            | 0
+            sinkron.caches.results.keep-loaded=true      | 0
+            """)
+    @SuppressWarnings("unchecked")
+    void aResultExpiresAfterAnHourUnlessTheApplicationHasChosen(String property, long minutes) {
+        try (Sinkron node = Sinkron.inMemory();
+                var app = Apps.start(node, Search.class, property)) {
+            app.getBean(Search.class).result(1);
+            app.getBean(Search.class).result(1);
+            var entries = (CoherentCache<String, ?>)
+                    app.getBean(CacheManager.class).getCache("results").getNativeCache();
+            long end = entries.getEntry("1").orElseThrow().expiresAtMillis();
+            long now = node.cluster().status().clusterTimeMillis();
+            assertEquals((double) minutes, end == 0 ? 0 : (end - now) / 60_000.0, 2);
         }
     }
 

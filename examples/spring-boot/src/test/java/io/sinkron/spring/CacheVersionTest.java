@@ -2,7 +2,6 @@ package io.sinkron.spring;
 
 import static io.sinkron.spring.TwoInstances.hit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -11,6 +10,7 @@ import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.sinkron.Sinkron;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -218,10 +218,12 @@ class CacheVersionTest {
     }
 
     @Test
-    void putIfAbsentReplacesAValueOfAnUnknownClassAsWithoutAVersion() {
+    void putIfAbsentKeepsAValueOfAnUnknownClassAsWithoutAVersion() {
         for (var writer : List.of(unset, first)) {
             cache(writer, "unknown").put(id, new Unknown(1));
-            assertNull(cache(second, "unknown").putIfAbsent(id, "text"));
+            assertEquals(
+                    Map.of("number", 1),
+                    cache(second, "unknown").putIfAbsent(id, "text").get());
         }
     }
 

@@ -2,6 +2,8 @@ package io.sinkron.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.annotation.JsonIgnore;
@@ -13,17 +15,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.transaction.support.TransactionTemplate;
 
-/** A direct put warns if other instances get its value without the content of a field. */
+/** A direct put is refused if other instances would get its value without the content of a field. */
 @Timeout(120)
 class LostFieldsTest {
     private static final OffsetDateTime IN_BERLIN = OffsetDateTime.parse("2026-03-01T10:00:00+01:00");
@@ -33,17 +38,29 @@ class LostFieldsTest {
     @EnableCaching
     static class Caching {}
 
+    @JsonIgnoreProperties("note")
     static class Account {
+        public String note;
         public OffsetDateTime opened = IN_BERLIN;
         public Object number = 17L;
 
+        boolean isBlocked;
+
         @JsonIgnore
-        public boolean isBlocked;
+        public boolean isSelected;
+
+        transient int visits;
+        private String hash;
+
+        @JsonIgnore
+        public String getHash() {
+            return hash;
+        }
 
         @JsonProperty(access = JsonProperty.Access.WRITE_ONLY)
         public String password;
 
-        List<String> roles = new ArrayList<>();
+        List<String> roles = new ArrayList<>(List.of("guest"));
 
         @JsonIgnore
         public List<String> history = new ArrayList<>();
@@ -53,7 +70,11 @@ class LostFieldsTest {
 
     record Bank(List<Account> accounts) {}
 
+    @SuppressWarnings("ArrayRecordComponent")
+    record Branch(Set<Account> open, Map<String, Account> named, Account[] closed, Object any) {}
+
     static class Product {
+        String category = "tea";
         public Object number = 17L;
 
         public String getCategory() {
@@ -88,26 +109,54 @@ class LostFieldsTest {
                 new Bank(List.of(new Account(), account)),
                 List.of(new Account(), account),
                 Map.of("owners", Set.of(new Owner(account))),
-                new Account[] {account});
+                new Account[] {account},
+                new Branch(Set.of(new Account(), account), null, null, null),
+                new Branch(null, Map.of("ann", account), null, null),
+                new Branch(null, null, new Account[] {account}, null),
+                new Branch(null, null, null, account),
+                Stream.concat(Stream.generate(Account::new).limit(300), Stream.of(account))
+                        .toList());
     }
 
-    private static void assertWarnsOnce(String field, Consumer<Account> change) {
+    private static void assertRefused(String field, Consumer<Account> change) {
         Account account = new Account();
         change.accept(account);
+        Cache cache = app.getBean(CacheManager.class).getCache("accounts");
+        TransactionTemplate transaction = new TransactionTemplate(new FakeTransactions());
         for (Object value : valuesWith(account)) {
-            List<String> lines = warnings(UUID.randomUUID().toString(), value);
-            assertEquals(1, lines.size(), value::toString);
-            assertTrue(lines.get(0).contains("Account." + field), lines::toString);
-            assertFalse(lines.get(0).contains("secret"), lines::toString);
+            for (Executable put : List.<Executable>of(
+                    () -> cache.put(1, value),
+                    () -> cache.putIfAbsent(1, value),
+                    () -> transaction.executeWithoutResult(status -> cache.put(1, value)))) {
+                String refusal = assertThrows(IllegalArgumentException.class, put, value::toString)
+                        .getMessage();
+                assertTrue(refusal.contains("Account." + field), refusal);
+                assertFalse(refusal.contains("secret"), refusal);
+                assertNull(cache.get(1));
+            }
             assertEquals(List.of(), warnings("own.objects", value));
         }
     }
 
     @Test
-    void oneWarningNamesTheFieldAndNotItsContent() {
-        assertWarnsOnce("isBlocked", account -> account.isBlocked = true);
-        assertWarnsOnce("password", account -> account.password = "secret");
-        assertWarnsOnce("roles", account -> account.roles.add("secret"));
+    void theRefusalNamesTheFieldAndNotItsContent() {
+        assertRefused("isBlocked", account -> account.isBlocked = true);
+        assertRefused("password", account -> account.password = "secret");
+        assertRefused("roles", account -> account.roles.add("secret"));
+        assertRefused("roles", account -> account.roles.set(0, "secret"));
+    }
+
+    @Test
+    void aValueThatLosesAFieldAfterItsPutIsNotStoredAtTheCommit() {
+        Cache cache = app.getBean(CacheManager.class).getCache("modified");
+        new TransactionTemplate(new FakeTransactions()).executeWithoutResult(status -> {
+            Account account = new Account();
+            cache.put(1, account);
+            cache.put(2, "other");
+            account.isBlocked = true;
+        });
+        assertNull(cache.get(1));
+        assertEquals("other", cache.get(2, String.class));
     }
 
     @Test
@@ -116,7 +165,7 @@ class LostFieldsTest {
     }
 
     @Test
-    void aHiddenCollectionIsNotLoaded() {
+    void aFieldThatTheApplicationExcludesIsNoLossAndIsNotLoaded() {
         List<String> lazy = new AbstractList<>() {
             @Override
             public String get(int index) {
@@ -128,7 +177,15 @@ class LostFieldsTest {
                 throw new AssertionError("loaded");
             }
         };
-        assertWarnsOnce("history", account -> account.history = lazy);
+        Account account = new Account();
+        account.history = lazy;
+        account.isSelected = true;
+        account.visits = 1;
+        account.hash = "secret";
+        account.note = "new";
+        for (Object value : valuesWith(account)) {
+            assertEquals(List.of(), warnings("chosen", value));
+        }
     }
 
     @Test

@@ -109,8 +109,7 @@ class ProviderChoiceTest {
     }
 
     /**
-     * The managers in this table are those of release 0.4.0, and are frozen: each change would break an application. A
-     * "!" marks a warning. No cache is called, so nothing connects to a Redis.
+     * A change of a manager in this table would break an application. A "!" marks a warning. No cache is called, so nothing connects to a Redis.
      */
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
@@ -118,19 +117,21 @@ class ProviderChoiceTest {
             SIMPLE       | ''                             | Sinkron  | Sinkron
             CAFFEINE     | ''                             | Sinkron  | Sinkron
             CAFFEINE     | spec                           | Sinkron  | Sinkron
-            CAFFEINE     | builder                        | Caffeine | Sinkron!
-            CAFFEINE     | builder cache-defaults         | Sinkron! | Sinkron!
+            CAFFEINE     | builder                        | Caffeine | refused
+            CAFFEINE     | builder cache-defaults         | refused  | refused
+            CAFFEINE     | builder =sinkron               | Sinkron  | Sinkron
+            CAFFEINE     | builder =caffeine              | Caffeine | Caffeine
             JCACHE       | ''                             | Sinkron  | Sinkron
-            JCACHE       | customizer                     | JCache   | Sinkron!
-            REDIS        | ''                             | Sinkron! | Sinkron
-            REDIS        | time-to-live                   | Sinkron! | Sinkron
-            REDIS        | key-prefix                     | Redis    | Sinkron!
-            REDIS        | address configuration          | Redis    | Sinkron!
+            JCACHE       | customizer                     | JCache   | refused
+            REDIS        | ''                             | Sinkron  | Sinkron
+            REDIS        | time-to-live                   | Sinkron  | Sinkron
+            REDIS        | key-prefix                     | Redis    | refused
+            REDIS        | address configuration          | Redis    | refused
             REDIS        | address                        | Redis    | Sinkron
             REDIS        | address unserializable-field   | Redis    | Sinkron
-            REDIS        | address unserializable-value   | Sinkron! | Sinkron
+            REDIS        | address unserializable-value   | Sinkron  | Sinkron
             REDIS        | address spec                   | Redis    | Sinkron
-            REDIS        | address node-customizer        | Sinkron! | Sinkron
+            REDIS        | address node-customizer        | Sinkron  | Sinkron
             REDIS        | address own                    | Own      | Own
             REDIS        | address own =sinkron           | Own!     | Own!
             SIMPLE       | primary                        | Own      | Own
@@ -142,7 +143,7 @@ class ProviderChoiceTest {
             CAFFEINE     | =caffeine                      | Caffeine | Caffeine
             REDIS        | address =redis                 | Redis    | Redis
             CAFFEINE     | =none                          | NoOp     | NoOp
-            REDIS        | address configuration =sinkron | Sinkron! | Sinkron!
+            REDIS        | address configuration =sinkron | Sinkron  | Sinkron
             CAFFEINE     | off                            | Caffeine | Caffeine
             SIMPLE       | off own =sinkron               | Own      | Own
             """)
@@ -166,6 +167,9 @@ class ProviderChoiceTest {
                             ? "none"
                             : manager.getClass().getSimpleName().replace("CacheManager", ""))
                     + "!".repeat(logs.with("WARN", "spring.cache.type").size());
+        } catch (IllegalStateException refused) {
+            assertTrue(refused.getMessage().contains("spring.cache.type=sinkron"), refused::toString);
+            return "refused";
         }
     }
 

@@ -10,6 +10,8 @@ import io.sinkron.transport.inmemory.TestCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
@@ -72,6 +74,11 @@ class ReactiveCacheTest {
         @Cacheable(key = "#p0", sync = true)
         public Mono<String> getOnce(String key, Mono<String> stored) {
             return stored;
+        }
+
+        @Cacheable(key = "#p0", unless = "true")
+        public Mono<String> peek(String key) {
+            return Mono.just("absent");
         }
 
         @Cacheable(cacheNames = "local", key = "#p0")
@@ -201,7 +208,7 @@ class ReactiveCacheTest {
     }
 
     @Test
-    void aRollbackEvictsItsPutsAndLoadsButNotItsHits() {
+    void aRollbackDropsItsPutsAndLoadsButNotItsHits() {
         there.put("milk", "old").block(PATIENCE);
         rollBack(putAndLoad().then(here.get("milk", "new")));
         List.of("tea", "rice", "salt").forEach(key -> assertNull(cached(key), key));
@@ -243,9 +250,30 @@ class ReactiveCacheTest {
     }
 
     @Test
-    void aCommitKeepsItsPutsAndLoads() {
+    void aCommitWritesItsPutsButNotItsLoads() {
+        List<String> during = new CopyOnWriteArrayList<>();
+        duringTheCommit(() -> Flux.just("tea", "rice", "salt")
+                .concatMap(key -> there.peek(key))
+                .doOnNext(during::add)
+                .then());
         commit(putAndLoad());
-        List.of("tea", "rice", "salt").forEach(key -> assertEquals("new", cached(key), key));
+        assertEquals(List.of("absent", "absent", "absent"), during);
+        assertEquals("new", cached("tea"));
+        List.of("rice", "salt").forEach(key -> assertNull(cached(key), key));
+    }
+
+    @Test
+    void aTransactionReadsItsOwnChangesAndNotWhatOthersLoadMeanwhile() {
+        Mono<String> elsewhere = Mono.fromFuture(() -> there.get("tea", "old").toFuture());
+        Flux<String> reads =
+                Flux.defer(() -> Flux.concat(elsewhere, here.get("tea", "own"), here.getOnce("tea", Mono.just("own"))));
+        assertEquals(
+                List.of("old", "put", "put", "old", "own", "own"),
+                transaction(here.put("tea", "put")
+                                .thenMany(reads)
+                                .concatWith(here.evict("tea").thenMany(reads))
+                                .collectList())
+                        .block(PATIENCE));
     }
 
     @ParameterizedTest
@@ -341,9 +369,12 @@ class ReactiveCacheTest {
 
     @Test
     void theNextHolderOfALockFindsNoValueOfACancelledTransaction() {
-        var caller = transaction(here.locked(() -> here.put("tea", "new")).then(Mono.never()))
+        AtomicBoolean hasPut = new AtomicBoolean();
+        var caller = transaction(here.locked(() -> here.put("tea", "new"))
+                        .doOnNext(value -> hasPut.set(true))
+                        .then(Mono.never()))
                 .subscribe();
-        Apps.await("the put is visible", () -> "new".equals(cached("tea")));
+        Apps.await("the put has returned", hasPut::get);
         CompletableFuture<String> next =
                 there.locked(() -> there.get("tea", "old")).toFuture();
         caller.dispose();

@@ -145,6 +145,18 @@ class SharedValuesTest {
     }
 
     @Test
+    void onlyOneOfTwoVersionsOfAnApplicationClaimsAKey() {
+        Row claim = new Row(1, "old version", List.of());
+        assertNull(apps.here("claims").putIfAbsent(id, claim));
+        assertEquals(
+                Map.of("id", 1, "name", "old version", "tags", List.of()),
+                apps.there("claims")
+                        .putIfAbsent(id, new Code("new version", null))
+                        .get());
+        assertEquals(claim, apps.here("claims").get(id, Row.class));
+    }
+
+    @Test
     void theValuesOfTheJdkNeedNoType() {
         Cache here = apps.here("untyped");
         Cache there = apps.there("untyped");

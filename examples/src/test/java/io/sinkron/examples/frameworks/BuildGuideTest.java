@@ -259,14 +259,12 @@ class BuildGuideTest {
 
     @ParameterizedTest
     @MethodSource("bootVersions")
-    void anAotBuildThatSawNoClusterWarnsOfItsLocalCaches(String boot) throws Exception {
+    void anAotBuildThatSawNoClusterRefusesToShareNothing(String boot) throws Exception {
         Sample shop = new Sample("spring-aot")
                 .replace("pom.xml", "BOOT_VERSION", boot)
                 .maven("package");
         try (Member member = Member.start()) {
-            String stale = runAot(shop, member.option());
-            assertPrinted("the price is 100", stale);
-            assertPrinted("Sinkron doesn't provide Spring's caches", stale);
+            assertAotRefused(shop, "AOT processing chose another cache provider", member.option());
             assertNoAotWarning(runAot(shop, member.option(), "-Dspring.cache.type=caffeine"));
         }
         assertNoAotWarning(runAot(shop, "-Dsinkron.allow-single-node=true"));
@@ -283,16 +281,26 @@ class BuildGuideTest {
             String fresh = runAot(shop, member.option());
             assertPrinted("the price is 200", fresh);
             assertNoAotWarning(fresh);
-            assertPrinted(
-                    "despite spring.cache.type=caffeine",
-                    runAot(shop, member.option(), "-Dspring.cache.type=caffeine"));
+            assertAotRefused(
+                    shop, "AOT processing chose Sinkron's caches", member.option(), "-Dspring.cache.type=caffeine");
         }
     }
 
     private static String runAot(Sample shop, String... properties) throws Exception {
+        return Sample.run(withAot(properties), shop.jar("target/shop-1.jar"));
+    }
+
+    private static void assertAotRefused(Sample shop, String reason, String... properties) throws Exception {
+        try (Program program = Sample.start(withAot(properties), shop.jar("target/shop-1.jar"))) {
+            assertEquals(1, program.await(Sample.PATIENCE), () -> Sample.output(program));
+            assertPrinted(reason, Sample.output(program));
+        }
+    }
+
+    private static List<String> withAot(String... properties) {
         List<String> options = new ArrayList<>(List.of(properties));
         options.add("-Dspring.aot.enabled=true");
-        return Sample.run(options, shop.jar("target/shop-1.jar"));
+        return options;
     }
 
     private static void assertNoAotWarning(String output) {

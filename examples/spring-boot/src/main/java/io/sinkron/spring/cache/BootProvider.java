@@ -45,8 +45,8 @@ final class BootProvider {
     private static final List<String> PACKAGES =
             List.of("org.springframework.boot.autoconfigure.cache.", "org.springframework.boot.cache.autoconfigure.");
 
-    /** The providers whose entries all instances of an application see. */
-    private static final Set<String> SHARED = Set.of("redis", "hazelcast", "couchbase", "infinispan");
+    /** The providers whose connection may have other uses, and has no settings of caches. */
+    private static final Set<String> CONNECTED = Set.of("redis", "couchbase");
 
     private final ConfigurableListableBeanFactory application;
     private final DefaultListableBeanFactory definitions;
@@ -118,8 +118,8 @@ final class BootProvider {
         return configuration.getSimpleName().replace("CacheConfiguration", "").toLowerCase(Locale.ROOT);
     }
 
-    boolean isShared() {
-        return SHARED.contains(name());
+    private boolean isConnected() {
+        return CONNECTED.contains(name());
     }
 
     /** Returns the names of the application's beans that would configure the provider's caches, such as customizers. */
@@ -127,28 +127,31 @@ final class BootProvider {
         List<String> names = new ArrayList<>();
         for (ResolvableType parameter : parameters()) {
             if (parameter.toClass() == ObjectProvider.class || Iterable.class.isAssignableFrom(parameter.toClass())) {
-                names.addAll(beans(parameter.getGeneric()));
-            } else if (!isShared()) {
+                beans(parameter.getGeneric()).stream()
+                        .filter(name -> !isOfBoot(name))
+                        .forEach(names::add);
+            } else if (!isConnected()) {
                 names.addAll(beans(parameter));
             }
         }
         Class<?> customizer = load(bootPackage + "CacheManagerCustomizer");
         Class<?> managerClass = Objects.requireNonNull(definitions.getType(manager, false));
         for (String name : beans(ResolvableType.forRawClass(customizer))) {
-            if (typeOf(name).as(customizer).getGeneric().toClass().isAssignableFrom(managerClass)) {
+            if (!isOfBoot(name)
+                    && typeOf(name).as(customizer).getGeneric().toClass().isAssignableFrom(managerClass)) {
                 names.add(name);
             }
         }
-        return names.stream().filter(name -> !isOfBoot(name)).distinct().toList();
+        return names.stream().distinct().toList();
     }
 
     /**
-     * Returns the names of the beans that connect a shared provider to its servers. Spring Boot's own Redis connection
+     * Returns the names of the beans that connect a provider such as Redis to its servers. Spring Boot's own Redis connection
      * is left out, because Spring Boot defines it whenever a Redis client is on the class path.
      */
     List<String> connectionBeans() {
         return parameters().stream()
-                .filter(parameter -> isShared() && parameter.toClass() != ObjectProvider.class)
+                .filter(parameter -> isConnected() && parameter.toClass() != ObjectProvider.class)
                 .flatMap(parameter -> beans(parameter).stream())
                 .filter(name -> !(name().equals("redis") && isOfBoot(name)))
                 .distinct()

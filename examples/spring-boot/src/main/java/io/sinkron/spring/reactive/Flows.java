@@ -3,6 +3,7 @@ package io.sinkron.spring.reactive;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import kotlin.Unit;
+import kotlin.coroutines.Continuation;
 import kotlin.coroutines.CoroutineContext;
 import kotlin.coroutines.EmptyCoroutineContext;
 import kotlinx.coroutines.JobKt;
@@ -66,6 +67,11 @@ final class Flows {
 
     private static CoroutineContext inherited(ContextView subscriber) {
         return subscriber.<CoroutineContext>getOrEmpty(Flows.class).orElse(EmptyCoroutineContext.INSTANCE);
+    }
+
+    /** Returns Reactor's context of the coroutine that a continuation belongs to. */
+    static ContextView caller(Object continuation) {
+        return subscriber(((Continuation<?>) continuation).getContext());
     }
 
     private static ContextView subscriber(CoroutineContext context) {

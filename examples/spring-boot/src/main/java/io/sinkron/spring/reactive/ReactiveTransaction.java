@@ -10,14 +10,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /**
- * Tracks the locks and caches that one reactive transaction uses. It checks the locks before the commit. Cache writes
- * take effect immediately, so at the transaction's end it <i>corrects</i> the caches, for example by evicting the
- * values that a rolled-back transaction has cached. Only then does it release the locks, so that their next holder
- * finds no outdated entry. Thread-safe.
+ * Tracks the locks and caches that one reactive transaction uses. It checks the locks before the commit. At the
+ * transaction's end it <i>corrects</i> the caches: it writes the committed puts, and repeats the evictions. Only then
+ * does it release the locks, so that their next holder finds no outdated entry. Thread-safe.
  */
 @NullMarked
 public final class ReactiveTransaction {
@@ -27,45 +27,53 @@ public final class ReactiveTransaction {
     private static final Duration OUTAGE_WAIT = Duration.ofMillis(500);
 
     private final boolean isReadOnly;
+    private final long beganNanos;
     private final Scope scope = Scope.of(Scope.newId());
     private final Map<HeldLock, Hold> kept = new LinkedHashMap<>();
     private final Map<Object, Participant> participants = new LinkedHashMap<>();
 
     /**
      * Completes when the transaction's cache writes have ended. The corrections wait for it, because after a cancel a
-     * write may still be in progress, and must not arrive after the eviction that undoes it.
+     * write may still be in progress, and must not arrive after its correction.
      */
     private CompletableFuture<?> writes = CompletableFuture.completedFuture(null);
 
-    private volatile long commitNanos = System.nanoTime();
     private boolean hasReachedCommit;
     private boolean hasEnded;
     private boolean isRolledBack;
 
     /** Tracks and corrects the transaction's writes to one cache. The futures that its methods return never fail. */
     public interface Participant {
-        /**
-         * Notes that the values cached so far must be evicted, because some of the transaction's work is undone.
-         *
-         * @param keepsLoads whether loaded values may stay cached; true for a read-only transaction, which loads only
-         *     committed data
-         */
-        void dropValues(boolean keepsLoads);
+        /** Drops the values that were put so far, because some of the transaction's work is undone. */
+        void dropValues();
 
         /**
-         * Finds out which keys others have changed. All participants do this before any of them ends, so that none
-         * mistakes the transaction's own writes for such changes.
-         *
-         * @param commitNanos a time before the commit
+         * Finds out which keys others have changed since the transaction began. All participants do this before any of
+         * them ends, so that none mistakes the transaction's own writes for such changes.
          */
-        CompletableFuture<?> prepare(long commitNanos);
+        CompletableFuture<?> prepare(long beganNanos);
 
-        /** Makes the evictions and repeated puts that bring the cache in line with the transaction's outcome. */
+        /** Makes the evictions and puts that bring the cache in line with the transaction's outcome. */
         CompletableFuture<?> end();
     }
 
-    ReactiveTransaction(boolean isReadOnly) {
+    ReactiveTransaction(boolean isReadOnly, long beganNanos) {
         this.isReadOnly = isReadOnly;
+        this.beganNanos = beganNanos;
+    }
+
+    public boolean isReadOnly() {
+        return isReadOnly;
+    }
+
+    /** Returns when the transaction began, or when Sinkron first saw it if its manager is not a bean. */
+    public long beganNanos() {
+        return beganNanos;
+    }
+
+    /** Returns a cache's participant; null if the transaction hasn't written that cache, or has ended. */
+    public synchronized @Nullable Participant participant(Object cache) {
+        return participants.get(cache);
     }
 
     Scope scope() {
@@ -86,7 +94,7 @@ public final class ReactiveTransaction {
 
     /**
      * Records a cache write that has begun, by applying {@code change} to that cache's {@link Participant}. A write
-     * that begins after the rollback is undone separately, as soon as it has ended.
+     * that begins after the transaction's end is corrected separately, as soon as it has ended.
      */
     @SuppressWarnings("unchecked") // each cache has one class of participants
     public synchronized <P extends Participant> void note(
@@ -95,10 +103,12 @@ public final class ReactiveTransaction {
         if (!hasEnded) {
             writes = CompletableFuture.allOf(writes, write);
             change.accept((P) participants.computeIfAbsent(cache, absent -> first.get()));
-        } else if (isRolledBack) {
+        } else {
             P late = first.get();
             change.accept(late);
-            late.dropValues(isReadOnly);
+            if (isRolledBack) {
+                late.dropValues();
+            }
             var unused = correct(write, List.of(late));
         }
     }
@@ -108,7 +118,7 @@ public final class ReactiveTransaction {
     }
 
     synchronized void dropValues() {
-        participants.values().forEach(cache -> cache.dropValues(isReadOnly));
+        participants.values().forEach(Participant::dropValues);
     }
 
     /**
@@ -125,7 +135,6 @@ public final class ReactiveTransaction {
      */
     synchronized void beforeCommit() {
         hasReachedCommit = true;
-        commitNanos = System.nanoTime();
         if (!isReadOnly) {
             kept.keySet().forEach(lock -> LostLocks.check(lock.handle()));
             kept.keySet().forEach(HeldLock::committed);
@@ -170,7 +179,7 @@ public final class ReactiveTransaction {
 
     private CompletableFuture<Void> correct(CompletableFuture<?> written, List<Participant> caches) {
         return written.handle((done, failure) -> true)
-                .thenCompose(done -> all(caches, cache -> cache.prepare(commitNanos)))
+                .thenCompose(done -> all(caches, cache -> cache.prepare(beganNanos)))
                 .thenCompose(prepared -> all(caches, Participant::end));
     }
 

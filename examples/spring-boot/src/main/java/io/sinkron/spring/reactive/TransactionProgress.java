@@ -52,6 +52,9 @@ final class TransactionProgress {
     /** The {@link #number} of the outermost transaction in the same context, or {@link #UNKNOWN}. */
     private final long outermost;
 
+    /** When the transaction began. For a savepoint, that is the start of the transaction that it belongs to. */
+    private final long beganNanos;
+
     private volatile @Nullable ReactiveTransaction followed;
     private volatile boolean isCommitting;
     private volatile boolean isRollingBack;
@@ -62,12 +65,17 @@ final class TransactionProgress {
         // holder, or shares it if it is only a savepoint. No holder is found if the outer transaction belongs to
         // another manager, or if this one begins within a method with the propagation NOT_SUPPORTED.
         Object suspended = status.getSuspendedResources();
-        this.outermost = holders(suspended == null ? status.getTransaction() : suspended).stream()
+        TransactionProgress outer = holders(suspended == null ? status.getTransaction() : suspended).stream()
                 .map(ALL::get)
                 .filter(Objects::nonNull)
-                .mapToLong(outer -> outer.outermost)
                 .findAny()
-                .orElse(suspended == null ? number : UNKNOWN);
+                .orElse(null);
+        this.outermost = outer != null ? outer.outermost : suspended == null ? number : UNKNOWN;
+        this.beganNanos = outer != null && suspended == null ? outer.beganNanos : System.nanoTime();
+    }
+
+    long beganNanos() {
+        return beganNanos;
     }
 
     private static List<ResourceHolder> holders(Object owner) {

@@ -1,0 +1,264 @@
+package io.sinkron.spring;
+
+import static io.sinkron.spring.TwoInstances.hit;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.Sinkron;
+import io.sinkron.spring.CacheRoute.Shop;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import javax.cache.annotation.CacheKey;
+import javax.cache.annotation.CacheResult;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.AnnotationCacheOperationSource;
+import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.Caching;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
+import org.springframework.cache.interceptor.CacheInterceptor;
+import org.springframework.cache.interceptor.CacheOperation;
+import org.springframework.cache.interceptor.CacheResolver;
+import org.springframework.cache.interceptor.LoggingCacheErrorHandler;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Decorators that do more than delegate, and interceptors that the starter didn't make. */
+@Timeout(120)
+class UnusualRoutesTest {
+    private static Sinkron node;
+
+    private String namespace;
+
+    @EnableCaching
+    static class Mixed {
+        @Bean(defaultCandidate = false)
+        static CacheManager maps() {
+            return new ConcurrentMapCacheManager();
+        }
+
+        @Bean(defaultCandidate = false)
+        static CacheResolver tenants(CacheManager manager) {
+            return call -> List.of(
+                    manager.getCache(((CacheOperation) call.getOperation()).getCacheResolver() + call.getArgs()[0]));
+        }
+
+        @Caching(
+                cacheable = {
+                    @Cacheable(cacheNames = "two", key = "#p0", cacheManager = "maps"),
+                    @Cacheable(cacheNames = "two", key = "#p0", cacheManager = "cacheManager")
+                })
+        public Long inBoth(String key, Supplier<Long> source) {
+            return source.get();
+        }
+
+        @Cacheable(key = "'k'", cacheResolver = "tenants", condition = "#p1 > 0", unless = "#result > 9")
+        public Long ofTenant(String tenant, long value) {
+            return value;
+        }
+
+        @CacheEvict(cacheNames = "two", allEntries = true, beforeInvocation = true, cacheManager = "cacheManager")
+        public void clearAndFail() {
+            throw new ArithmeticException();
+        }
+
+        @Cacheable(cacheNames = "lists", key = "#p0")
+        public Integer drain(List<String> key) {
+            key.clear();
+            return 1;
+        }
+
+        @CacheResult(cacheName = "results", exceptionCacheName = "failures")
+        public Long orFailure(@CacheKey String key, Supplier<Long> source) {
+            return source.get();
+        }
+
+        @CacheResult(cacheName = "results", skipGet = true)
+        public Long refresh(@CacheKey String key, Long value) {
+            return value;
+        }
+    }
+
+    @BeforeAll
+    static void start() {
+        node = Sinkron.inMemory();
+    }
+
+    @AfterAll
+    static void stop() {
+        node.close();
+    }
+
+    @BeforeEach
+    void separate(TestInfo test) {
+        namespace = "sinkron.namespace=n" + test.getDisplayName().hashCode();
+    }
+
+    private static Cache cache(ConfigurableApplicationContext app, String name) {
+        return app.getBean("cacheManager", CacheManager.class).getCache(name);
+    }
+
+    private ConfigurableApplicationContext decoratedBy(MethodInterceptor decorator) {
+        return CacheRoute.DEFAULT.start(
+                node, namespace, CacheRoute.replaced(real -> CacheRoute.decorated(real, decorator)));
+    }
+
+    private static void assertDropsAnOutdatedLoad(Shop shop) {
+        shop.price("k", () -> {
+            shop.evict("k");
+            return 1L;
+        });
+        assertEquals(2, shop.price("k", () -> 2L));
+        assertEquals(2, shop.price("k", hit()));
+    }
+
+    @Test
+    void anOperationThatNamesABeanKeepsAllItsAttributes() {
+        try (var app = Apps.start(node, namespace, Mixed.class)) {
+            Mixed mixed = app.getBean(Mixed.class);
+            Cache map = app.getBean("maps", CacheManager.class).getCache("two");
+            mixed.inBoth("k", () -> 1L);
+            assertEquals(1, map.get("k", Long.class));
+            assertEquals(1, cache(app, "two").get("k", Long.class));
+            assertThrows(ArithmeticException.class, mixed::clearAndFail);
+            assertEquals(1, map.get("k", Long.class));
+            assertNull(cache(app, "two").get("k"));
+
+            assertEquals(
+                    List.of(0L, 10L, 2L, 2L),
+                    List.of(0L, 10L, 2L, 3L).stream()
+                            .map(value -> mixed.ofTenant("A", value))
+                            .toList());
+            assertEquals(2, cache(app, "tenantsA").get("k", Long.class));
+        }
+    }
+
+    @Test
+    void aResultIsStoredUnderTheKeyThatWasRead() {
+        try (var app = Apps.start(node, namespace, Mixed.class)) {
+            app.getBean(Mixed.class).drain(new ArrayList<>(List.of("a")));
+            assertEquals(1, cache(app, "lists").get(List.of("a"), Integer.class));
+            assertNull(cache(app, "lists").get(List.of()));
+        }
+    }
+
+    @Test
+    void jcacheKeepsExceptionsAndSkipsReads() {
+        try (var app = Apps.start(node, namespace, Mixed.class)) {
+            Mixed mixed = app.getBean(Mixed.class);
+            assertThrows(
+                    ArithmeticException.class,
+                    () -> mixed.orFailure("k", () -> Math.multiplyExact(Long.MAX_VALUE, 2L)));
+            assertThrows(ArithmeticException.class, () -> mixed.orFailure("k", hit()));
+            mixed.refresh("k", 2L);
+            assertEquals(2, mixed.orFailure("k", hit()));
+        }
+    }
+
+    @Test
+    void aDecoratorMayStoreAFurtherKey() {
+        try (var app = decoratedBy(call -> {
+            if (call.getMethod().getName().equals("put")) {
+                ((Cache) call.getThis()).put("last", call.getArguments()[0]);
+            }
+            return call.proceed();
+        })) {
+            assertDropsAnOutdatedLoad(app.getBean(Shop.class));
+            assertEquals("k", cache(app, "prices").get("last", String.class));
+        }
+    }
+
+    @Test
+    void aDecoratorMayPutIfAbsent() {
+        try (var app = decoratedBy(call -> call.getMethod().getName().equals("put")
+                ? ((Cache) call.getThis()).putIfAbsent(call.getArguments()[0], call.getArguments()[1])
+                : call.proceed())) {
+            assertDropsAnOutdatedLoad(app.getBean(Shop.class));
+        }
+    }
+
+    @Test
+    void aDecoratorMayLetAHitExpire() {
+        AtomicBoolean expires = new AtomicBoolean();
+        try (var app = decoratedBy(call -> {
+            Object result = call.proceed();
+            return call.getMethod().getName().equals("get") && expires.getAndSet(false) ? null : result;
+        })) {
+            Shop shop = app.getBean(Shop.class);
+            shop.price("k", () -> 0L);
+            expires.set(true);
+            shop.price("k", () -> 1L);
+            assertEquals(1, shop.price("k", hit()));
+            expires.set(true);
+            assertDropsAnOutdatedLoad(shop);
+        }
+    }
+
+    @Test
+    void aPutThatADecoratorHoldsBackEndsWithItsSavepoint() {
+        try (var app = CacheRoute.PROXY_UNDER_DECORATOR.start(node, namespace)) {
+            new TransactionTemplate(new FakeTransactions()).executeWithoutResult(status -> {
+                app.getBean(Shop.class).save("undone", 1L);
+                TransactionSynchronizationManager.getSynchronizations().forEach(each -> each.savepointRollback(this));
+                app.getBean(Shop.class).save("kept", 1L);
+            });
+            assertNull(cache(app, "prices").get("undone"));
+            assertEquals(1, cache(app, "prices").get("kept", Long.class));
+        }
+    }
+
+    @EnableCaching
+    static class Child {}
+
+    @Test
+    void aChildContextUsesItsParentsCaches() {
+        try (var parent = CacheRoute.DEFAULT.start(node, namespace);
+                var child = new AnnotationConfigApplicationContext()) {
+            child.setParent(parent);
+            child.register(Child.class, Shop.class);
+            child.refresh();
+            assertDropsAnOutdatedLoad(child.getBean(Shop.class));
+        }
+    }
+
+    @Test
+    void anInterceptorThatIsNoBeanIsRefusedAndCachesNothingUnguarded() {
+        try (var app = CacheRoute.DEFAULT.start(node, namespace)) {
+            CacheInterceptor interceptor = new CacheInterceptor();
+            interceptor.setCacheOperationSource(new AnnotationCacheOperationSource());
+            interceptor.setCacheManager(app.getBean("cacheManager", CacheManager.class));
+            interceptor.afterSingletonsInstantiated();
+            ProxyFactory proxy = new ProxyFactory(new Shop());
+            proxy.addAdvice(interceptor);
+            Shop shop = (Shop) proxy.getProxy();
+
+            String refusal = assertThrows(IllegalStateException.class, () -> shop.price("k", hit()))
+                    .getMessage();
+            assertTrue(refusal.contains("'prices'") && refusal.contains("singleton bean"), refusal);
+            assertThrows(IllegalStateException.class, () -> shop.later("k", hit()));
+            assertEquals(1, shop.once("once", () -> 1L));
+            assertEquals(1, shop.once("once", hit()));
+
+            interceptor.setErrorHandler(new LoggingCacheErrorHandler());
+            assertEquals(1, shop.price("k", () -> 1L));
+            assertNull(cache(app, "prices").get("k"));
+        }
+    }
+}
