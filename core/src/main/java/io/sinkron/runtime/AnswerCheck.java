@@ -1,0 +1,165 @@
+package io.sinkron.runtime;
+
+import io.sinkron.spi.MemoryAnswer;
+import io.sinkron.spi.MemoryOp;
+import io.sinkron.spi.MemoryStore;
+import io.sinkron.spi.QueueAnswer;
+import io.sinkron.spi.QueueInfo;
+import io.sinkron.spi.QueueOp;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks the answers of an external store, which may be the application's code, before the machines get them. A machine
+ * stops its node at an answer that it has no rule for, and the same request would then stop the next member. The errors
+ * name only the types of operations and answers, because their contents are the users' data.
+ */
+@NullMarked
+final class AnswerCheck {
+    private AnswerCheck() {}
+
+    /** Returns an immutable copy of a queue store's answers to a call in this epoch. */
+    static List<QueueAnswer> ofQueue(long epoch, List<QueueOp> operations, @Nullable List<QueueAnswer> answers) {
+        return ofBatch(operations, answers, (operation, answer) -> fits(epoch, operation, answer));
+    }
+
+    /** Returns an immutable copy of a memory store's answers. */
+    static List<MemoryAnswer> ofMemory(List<MemoryOp> operations, @Nullable List<MemoryAnswer> answers) {
+        return ofBatch(operations, answers, AnswerCheck::fits);
+    }
+
+    /** Returns an immutable copy of a page of queues. */
+    static List<QueueInfo> ofPage(int limit, @Nullable List<QueueInfo> page) {
+        List<QueueInfo> queues = ofList("list", page);
+        if (queues.size() > limit) {
+            throw new WrongAnswerException("answered list with " + queues.size() + " queues, but the limit was " + limit);
+        } else if (queues.stream().anyMatch(info -> info.queue() == null || !isComplete(info.counted()))) {
+            throw new WrongAnswerException("answered list with a QueueInfo that has a null component");
+        }
+        return queues;
+    }
+
+    /** Returns a page of keys, which must have a cursor. */
+    static MemoryStore.Page ofKeys(MemoryStore.@Nullable Page page) {
+        if (page == null || page.cursor() == null) {
+            throw new WrongAnswerException("answered keys with null instead of a page or its cursor");
+        }
+        return page;
+    }
+
+    /** Returns an immutable copy of the list that a method has returned. */
+    static <T> List<T> ofList(String method, @Nullable List<T> list) {
+        for (T element : present(method, list)) {
+            if (element == null) {
+                throw new WrongAnswerException("answered " + method + " with a list that contains null");
+            }
+        }
+        return List.copyOf(present(method, list));
+    }
+
+    /** Returns the result of a method, which must not be null. */
+    static <T> T present(String method, @Nullable T result) {
+        if (result == null) {
+            throw new WrongAnswerException("answered " + method + " with null");
+        }
+        return result;
+    }
+
+    private static <O, A> List<A> ofBatch(List<O> operations, @Nullable List<A> answers, BiPredicate<O, A> fits) {
+        if (answers == null || answers.size() != operations.size()) {
+            throw new WrongAnswerException("gave " + (answers == null ? "null instead of" : answers.size()) + " answers to "
+                    + operations.size() + " operations "
+                    + operations.stream().map(AnswerCheck::type).distinct().toList()
+                    + ", but each operation needs one answer, also after a refusal");
+        }
+        for (int i = 0; i < answers.size(); i++) {
+            if (!fits.test(operations.get(i), answers.get(i))) {
+                throw new WrongAnswerException("answered " + type(operations.get(i)) + " with " + type(answers.get(i))
+                        + ", which is the wrong kind of answer, has a null component, or doesn't match the operation");
+            }
+        }
+        return List.copyOf(answers);
+    }
+
+    private static String type(@Nullable Object value) {
+        return value == null ? "null" : value.getClass().getSimpleName();
+    }
+
+    private static boolean fits(MemoryOp operation, @Nullable MemoryAnswer answer) {
+        if (operation instanceof MemoryOp.Sweep) {
+            return answer instanceof MemoryAnswer.Swept swept && swept.cursor() != null;
+        } else if (answer instanceof MemoryAnswer.Fenced) {
+            return true;
+        }
+        return operation instanceof MemoryOp.GetFenced
+                ? answer instanceof MemoryAnswer.Fetched fetched && fetched.value() != null
+                : answer instanceof MemoryAnswer.Stored;
+    }
+
+    private static boolean fits(long epoch, QueueOp operation, @Nullable QueueAnswer answer) {
+        boolean creates = operation instanceof QueueOp.Enqueue || operation instanceof QueueOp.Configure;
+        if (answer instanceof QueueAnswer.Enqueued enqueued) {
+            return operation instanceof QueueOp.Enqueue enqueue
+                    && enqueued.items().size() == enqueue.messages().size()
+                    && enqueued.items().stream().allMatch(item -> item.id() != null);
+        } else if (answer instanceof QueueAnswer.Received received) {
+            return operation instanceof QueueOp.Receive receive && areComplete(received.deliveries(), receive.max());
+        } else if (answer instanceof QueueAnswer.Peeked peeked) {
+            return operation instanceof QueueOp.Peek peek && areComplete(peeked.messages(), peek.limit());
+        } else if (answer instanceof QueueAnswer.Moves moves) {
+            return operation instanceof QueueOp.TakeMoves
+                    && moves.moves().stream()
+                            .allMatch(move -> move.id() != null && move.to() != null && move.message() != null);
+        } else if (answer instanceof QueueAnswer.Claimed claimed) {
+            return operation instanceof QueueOp.Claim && claimed.epoch() == epoch;
+        } else if (answer instanceof QueueAnswer.Counted counted) {
+            return operation instanceof QueueOp.Stats && isComplete(counted);
+        } else if (answer instanceof QueueAnswer.Configured configured) {
+            return operation instanceof QueueOp.Configure && configured.settings() != null;
+        } else if (answer instanceof QueueAnswer.Done) {
+            return operation instanceof QueueOp.Drop
+                    || operation instanceof QueueOp.Pause
+                    || operation instanceof QueueOp.ForgetMoves
+                    || operation instanceof QueueOp.Settle
+                    || (operation instanceof QueueOp.Configure configure && configure.isOnlyIfAbsent());
+        } else if (answer instanceof QueueAnswer.NoSuchQueue unknown) {
+            return unknown.queue() != null
+                    && !(creates || operation instanceof QueueOp.Claim || operation instanceof QueueOp.Receive);
+        } else if (answer instanceof QueueAnswer.IdempotencyMismatch mismatch) {
+            return operation instanceof QueueOp.Enqueue && mismatch.key() != null;
+        }
+        return answer instanceof QueueAnswer.StaleEpoch
+                || (answer instanceof QueueAnswer.QueueFull && creates)
+                || (answer instanceof QueueAnswer.Acked && operation instanceof QueueOp.Ack)
+                || (answer instanceof QueueAnswer.Extended && operation instanceof QueueOp.Extend)
+                || (answer instanceof QueueAnswer.Swept && operation instanceof QueueOp.Sweep)
+                || (answer instanceof QueueAnswer.Redriven && operation instanceof QueueOp.Redrive)
+                || (answer instanceof QueueAnswer.Returned
+                        && (operation instanceof QueueOp.Nack || operation instanceof QueueOp.ReturnConsumer))
+                || (answer instanceof QueueAnswer.Purged
+                        && (operation instanceof QueueOp.Purge || operation instanceof QueueOp.Reschedule));
+    }
+
+    private static boolean isComplete(QueueAnswer.@Nullable Counted counted) {
+        return counted != null && counted.settings() != null;
+    }
+
+    private static boolean areComplete(List<QueueAnswer.Delivery> messages, int limit) {
+        return messages.size() <= limit && messages.stream().allMatch(AnswerCheck::isComplete);
+    }
+
+    private static boolean isComplete(QueueAnswer.Delivery message) {
+        if (message.headers() == null) {
+            return false;
+        }
+        for (Map.Entry<String, String> header : message.headers().entrySet()) {
+            if (header.getKey() == null || header.getValue() == null) {
+                return false;
+            }
+        }
+        return message.id() != null && message.receipt() != null && message.body() != null && message.group() != null;
+    }
+}
