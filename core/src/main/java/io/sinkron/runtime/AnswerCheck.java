@@ -35,7 +35,8 @@ final class AnswerCheck {
     static List<QueueInfo> ofPage(int limit, @Nullable List<QueueInfo> page) {
         List<QueueInfo> queues = ofList("list", page);
         if (queues.size() > limit) {
-            throw new WrongAnswerException("answered list with " + queues.size() + " queues, but the limit was " + limit);
+            throw new WrongAnswerException(
+                    "answered list with " + queues.size() + " queues, but the limit was " + limit);
         } else if (queues.stream().anyMatch(info -> info.queue() == null || !isComplete(info.counted()))) {
             throw new WrongAnswerException("answered list with a QueueInfo that has a null component");
         }
@@ -70,7 +71,8 @@ final class AnswerCheck {
 
     private static <O, A> List<A> ofBatch(List<O> operations, @Nullable List<A> answers, BiPredicate<O, A> fits) {
         if (answers == null || answers.size() != operations.size()) {
-            throw new WrongAnswerException("gave " + (answers == null ? "null instead of" : answers.size()) + " answers to "
+            throw new WrongAnswerException("gave " + (answers == null ? "null instead of" : answers.size())
+                    + " answers to "
                     + operations.size() + " operations "
                     + operations.stream().map(AnswerCheck::type).distinct().toList()
                     + ", but each operation needs one answer, also after a refusal");

@@ -114,14 +114,14 @@ public sealed interface QueueAnswer extends Answer {
      * Acknowledged messages are removed.
      *
      * @param count how many were removed
-     * @param stale the receipts that name no open delivery: it has timed out, or was settled before
+     * @param stale the receipts whose delivery was settled before, or whose message was delivered again or is gone
      */
     record Acked(int count, List<String> stale) implements QueueAnswer {
         /**
          * Makes an immutable copy.
          *
          * @param count how many were removed
-         * @param stale the receipts that name no open delivery: it has timed out, or was settled before
+         * @param stale the receipts whose delivery was settled before, or whose message was delivered again or is gone
          */
         public Acked {
             stale = List.copyOf(stale);
@@ -280,9 +280,10 @@ public sealed interface QueueAnswer extends Answer {
         /**
          * A message on its way to another queue.
          *
-         * @param id of the message here; its dedup id there, so that a repeated move stores it once
+         * @param id of the message here
          * @param to the other queue
-         * @param message as it is to be put there, headers added
+         * @param message as it is to be put there, headers added. Its deduplication id is {@code move:} followed by
+         *     {@code id}, so that a repeated move stores it once
          * @param isDead whether it is a dead letter, and not redriven
          */
         public record Move(String id, String to, NewMessage message, boolean isDead) {}

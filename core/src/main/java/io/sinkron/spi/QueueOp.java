@@ -8,8 +8,8 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * One operation on one queue; each is atomic. The cluster's own store ({@code QueueTable}) is the reference for its effects, and every
- * {@link QueueStore} answers the same. Random parts, such as message ids and receipts, come with the operation as a nonce, so that
+ * One operation on one queue; each is atomic. The cluster's own store ({@code QueueTable}) is the reference for its effects, and says where another
+ * {@link QueueStore} may differ. Random parts, such as message ids and receipts, come with the operation as a nonce, so that
  * applying it is deterministic. Immutable.
  */
 public sealed interface QueueOp {
@@ -141,11 +141,12 @@ public sealed interface QueueOp {
      */
     record Receive(int max, long visibilityMillis, String consumer, Bytes nonce, Kind kind) implements QueueOp {
         /**
-         * How a receive protects messages from one that crashes its consumers. A store that treats every kind as
-         * {@link #PLAIN} loses nothing, but a crash then costs each message of the consumer a delivery.
+         * How a receive protects messages from one that crashes its consumers. A store whose
+         * {@link QueueStore#highestLevel} is 1 may treat every kind as {@link #PLAIN}. It loses nothing, but a crash
+         * then costs each message of the consumer a delivery.
          */
         public enum Kind {
-            /** Treats all messages alike. The only kind at feature level 1. */
+            /** Treats all messages alike. */
             PLAIN,
             /** Delivers a {@link QueueAnswer.Delivery#isSuspect suspect} only as the single message of a receive. */
             SUSPECTS_ALONE,
@@ -167,9 +168,11 @@ public sealed interface QueueOp {
     /**
      * Removes delivered messages for good.
      *
-     * @param receipts of deliveries that are still open; others are answered as stale
+     * @param receipts of deliveries that are still open, or that have timed out while their message still waits for
+     *     its next delivery; others are answered as stale
      * @param isRepeated whether an earlier attempt may have removed the messages. A receipt then counts as removed if
-     *     the store knows that only an acknowledgement with it can have removed its message. A store may ignore this
+     *     the store knows that only an acknowledgement with it can have removed its message. A store whose
+     *     {@link QueueStore#highestLevel} is 1 may ignore this
      */
     record Ack(List<String> receipts, boolean isRepeated) implements QueueOp {
         /**

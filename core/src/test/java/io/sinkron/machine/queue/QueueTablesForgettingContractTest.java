@@ -1,16 +1,11 @@
 package io.sinkron.machine.queue;
 
-import io.sinkron.common.FeatureLevel;
 import io.sinkron.spi.QueueStore;
 import io.sinkron.spi.contract.QueueStoreForgettingContract;
 import io.sinkron.spi.contract.TableQueueStore;
 
 class QueueTablesForgettingContractTest extends QueueStoreForgettingContract {
     private final TableQueueStore store = new TableQueueStore();
-
-    QueueTablesForgettingContractTest() {
-        store.featureLevel(FeatureLevel.V2);
-    }
 
     @Override
     protected QueueStore store() {
