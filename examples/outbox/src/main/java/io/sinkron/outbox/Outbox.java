@@ -138,13 +138,9 @@ public final class Outbox {
      * @throws BadRequestException if the retention is out of range
      */
     public static OutboxRelay startRelay(Sinkron node, DataSource database, Duration retention) {
-        return startRelay(node, database, retention, false);
-    }
-
-    static OutboxRelay startRelay(Sinkron node, DataSource database, Duration retention, boolean allowSingleNode) {
         Objects.requireNonNull(database, "database");
         Arguments.millis("retention", retention, 0, MAX_RETENTION.toMillis());
-        boolean isLone = !allowSingleNode && node.cluster() instanceof Clusters cluster && cluster.isLoneAndVolatile();
+        boolean isLone = node.cluster() instanceof Clusters cluster && cluster.isLoneAndVolatile();
         return OutboxRelay.start(node, new Database(database, TIMEOUT_SECONDS), retention, isLone);
     }
 

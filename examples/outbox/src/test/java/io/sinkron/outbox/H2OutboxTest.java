@@ -106,13 +106,12 @@ class H2OutboxTest extends OutboxContract {
 
     @Test
     @Tag("slow")
-    void aSingleNodeSucceedsAClusterIfItIsDurableOrAllowed(@TempDir Path directory) throws Exception {
+    void aSingleNodeSucceedsAClusterIfItIsDurable(@TempDir Path directory) throws Exception {
         try (TestCluster cluster = TestCluster.start(2);
                 Sinkron durable = durableNode(directory)) {
-            for (Sinkron each : List.of(cluster.addClient("client"), cluster.node("n1"), durable, node)) {
+            for (Sinkron each : List.of(cluster.addClient("client"), cluster.node("n1"), durable)) {
                 database.add(name, "paid");
-                try (OutboxRelay relay =
-                        Outbox.startRelay(each, database.pool, Duration.ofDays(1), each.equals(node))) {
+                try (OutboxRelay relay = Outbox.startRelay(each, database.pool, Duration.ofDays(1))) {
                     await("the row is sent", () -> relay.sent() == 1);
                 }
                 assertFalse(new Lease(new Database(database.pool, 20), "ide", true).hold());
@@ -128,7 +127,7 @@ class H2OutboxTest extends OutboxContract {
         for (AtomicInteger moments : List.of(idle, woken)) {
             ManagedOutbox outbox = new ManagedOutbox(database.watched(moments::incrementAndGet));
             long began = System.nanoTime();
-            OutboxRelay relay = outbox.startRelay(node, Duration.ofDays(1), false);
+            OutboxRelay relay = outbox.startRelay(node, Duration.ofDays(1));
             try (relay) {
                 for (int i = 0; i < 2_000; i++) {
                     LockSupport.parkNanos(1_000_000);
@@ -204,7 +203,7 @@ class H2OutboxTest extends OutboxContract {
             return moments.incrementAndGet();
         }));
         long began = System.nanoTime();
-        OutboxRelay relay = outbox.startRelay(node, Duration.ofDays(1), false);
+        OutboxRelay relay = outbox.startRelay(node, Duration.ofDays(1));
         try (relay) {
             for (int i = 0; i < 300; i++) {
                 Thread.sleep(10);

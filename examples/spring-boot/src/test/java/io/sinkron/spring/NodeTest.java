@@ -20,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -112,33 +113,18 @@ class NodeTest {
     }
 
     @Test
-    void aSingleNodeIsRefusedOnKubernetes() throws Exception {
+    void aRefusedSingleNodeLeavesNoThread() throws Exception {
         StandardEnvironment pod = new StandardEnvironment();
         TestPropertyValues.of("spring.main.cloud-platform=kubernetes").applyTo(pod);
         LeftThreads.assertNone(() -> {
-            String message = assertThrows(
-                            IllegalStateException.class, () -> new NodeStarter(properties()).start(List.of(), pod))
-                    .getMessage();
+            FutureTask<Sinkron> start = new FutureTask<>(() -> new NodeStarter(properties()).start(List.of(), pod));
+            Thread outsideTheTest = new Thread(start);
+            outsideTheTest.start();
+            outsideTheTest.join();
+            String message = assertThrows(ExecutionException.class, start::get).getMessage();
             assertTrue(message.contains("hold every lock"), message);
-            new NodeStarter(properties("allow-single-node=true"))
-                    .start(List.of(), pod)
-                    .close();
             return null;
         });
-    }
-
-    @Test
-    void aSingleNodeWarnsOnEveryOtherPlatform() throws IOException {
-        for (String platform : List.of("heroku", "cloud_foundry", "none")) {
-            StandardEnvironment cloud = new StandardEnvironment();
-            TestPropertyValues.of("spring.main.cloud-platform=" + platform).applyTo(cloud);
-            try (Logs logs = new Logs()) {
-                new NodeStarter(properties()).start(List.of(), cloud).close();
-                assertEquals(
-                        platform.equals("none") ? 0 : 1,
-                        logs.with("WARN", "a cluster of its own").size());
-            }
-        }
     }
 
     @Test

@@ -341,25 +341,21 @@ class OutboxSenderTest {
     }
 
     @Test
-    void aLoneNodeSucceedsAClustersRelayOnlyWithAllowSingleNode() throws Exception {
+    void aLoneNodeLeavesAClustersRowsAloneEvenWithAllowSingleNode() throws Exception {
         Postgres shared = Postgres.database();
         DataSource source = new DriverManagerDataSource(shared.url());
         Outbox.createTables(source);
         shared.execute("INSERT INTO sinkron_outbox_lease VALUES (1, 'shop/1/cluster', now())");
-        for (boolean isAllowed : List.of(false, true)) {
-            var jdbc = new DataSourceTransactionManager(source);
-            try (var batch = Apps.start(source, jdbc, WithOutbox.class, "sinkron.allow-single-node=" + isAllowed)) {
-                run(
-                        jdbc,
-                        PROPAGATION_REQUIRED,
-                        status -> batch.getBean(OutboxSender.class).send("events", "a"));
-                OutboxRelay relay = batch.getBean(OutboxRelay.class);
-                Apps.await(
-                        "the relay has run",
-                        () -> isAllowed ? relay.sent() == 2 : relay.status().isPresent());
-            }
-            assertEquals(isAllowed ? 2 : 0, shared.number("SELECT count(finished_at) FROM sinkron_outbox"));
+        var jdbc = new DataSourceTransactionManager(source);
+        try (Logs logs = new Logs("io.sinkron.outbox");
+                var batch = Apps.start(source, jdbc, WithOutbox.class, "sinkron.allow-single-node=true")) {
+            run(
+                    jdbc,
+                    PROPAGATION_REQUIRED,
+                    status -> batch.getBean(OutboxSender.class).send("events", "a"));
+            Apps.await("the relay has run", () -> !logs.with("stays inactive").isEmpty());
         }
+        assertEquals(0, shared.number("SELECT count(finished_at) FROM sinkron_outbox"));
     }
 
     @Test

@@ -38,15 +38,31 @@ class ShopIT {
     }
 
     @Test
+    void aJarWithoutAClusterIsRefusedEvenWithinItsProject() throws Exception {
+        for (int boot : List.of(3, 4)) {
+            try (Child shop = Child.java("-jar", jar(boot))) {
+                assertEquals(1, shop.exitStatus(), shop::toString);
+                shop.await("sinkron.allow-single-node=true");
+            }
+        }
+    }
+
+    @Test
     void theShopPassesUnderBothLinesWithAndWithoutRedis(@TempDir Path directory) throws Exception {
         String port = String.valueOf(FreePorts.next());
         try (Child redis = redis(port, directory)) {
             Apps.await("Redis serves", () -> redis.toString().contains("Ready to accept"));
             for (int boot : List.of(3, 4)) {
-                try (Child plain = Child.java("-jar", jar(boot));
+                try (Child plain = Child.java(
+                                "-jar",
+                                jar(boot),
+                                "--spring.profiles.active=single",
+                                "--sinkron.data-directory=" + directory.resolve("plain" + boot));
                         Child stored = Child.java(
                                 "-jar",
                                 jar(boot),
+                                "--spring.profiles.active=single",
+                                "--sinkron.data-directory=" + directory.resolve("stored" + boot),
                                 "--sinkron.redis.uri=redis://127.0.0.1:" + port,
                                 "--sinkron.redis.prefix=boot" + boot)) {
                     for (Child shop : List.of(plain, stored)) {
