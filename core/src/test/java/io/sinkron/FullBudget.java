@@ -5,8 +5,6 @@ import java.util.concurrent.atomic.AtomicLongArray;
 
 /** Uses up a node's budget for open calls as a flood does, so that new calls are refused on their callers' threads. */
 public final class FullBudget {
-    private static final long BYTES = 1L << 50;
-
     private FullBudget() {}
 
     /** Runs code while the budget of every service is used up. */
@@ -15,17 +13,31 @@ public final class FullBudget {
         try {
             code.run();
         } finally {
-            add(node, -BYTES);
+            add(node, -1);
         }
     }
 
     /** Uses up the budget of every service for good. */
     public static void fill(Sinkron node) {
-        add(node, BYTES);
+        add(node, 1);
     }
 
-    private static void add(Sinkron node, long bytes) {
-        AtomicLongArray used = (AtomicLongArray) field(field(field(node, "calls"), "budget"), "used");
+    /** Sets the size of the budget. With 0, every call that can be refused is. */
+    public static void limit(Sinkron node, long bytes) {
+        Object budget = field(field(node, "calls"), "budget");
+        try {
+            Field field = budget.getClass().getDeclaredField("maxBytes");
+            field.setAccessible(true);
+            field.setLong(budget, bytes);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("the budget has no field maxBytes", e);
+        }
+    }
+
+    private static void add(Sinkron node, int budgets) {
+        Object budget = field(field(node, "calls"), "budget");
+        AtomicLongArray used = (AtomicLongArray) field(budget, "used");
+        long bytes = budgets * ((Long) field(budget, "maxBytes") / used.length() + 1);
         for (int service = 0; service < used.length(); service++) {
             used.addAndGet(service, bytes);
         }

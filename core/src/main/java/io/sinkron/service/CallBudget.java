@@ -2,6 +2,7 @@ package io.sinkron.service;
 
 import io.sinkron.Refusal;
 import io.sinkron.ServiceKind;
+import io.sinkron.node.entrance.CallKind;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.NullMarked;
@@ -40,11 +41,23 @@ final class CallBudget {
 
     /** Returns the refusal for a further call to this service, or empty if the budget has room for the call. */
     Optional<Refusal.Overloaded> refusal(ServiceKind service) {
-        if (used.get(service.ordinal()) >= maxBytes / RESERVED_PART && total() >= maxBytes) {
-            return Optional.of(new Refusal.Overloaded("bytes of open calls", maxBytes));
+        return refusal(service, maxBytes, MAX_CALLS);
+    }
+
+    /**
+     * As {@link #refusal(ServiceKind)}, for a {@linkplain CallKind#isQuery query}. Its limits are a quarter higher, so
+     * that consumers and operators get through a flood of writes.
+     */
+    Optional<Refusal.Overloaded> refusalOfQuery(ServiceKind service) {
+        return refusal(service, maxBytes + maxBytes / 4, MAX_CALLS + MAX_CALLS / 4);
+    }
+
+    private Optional<Refusal.Overloaded> refusal(ServiceKind service, long bytesLimit, long callsLimit) {
+        if (used.get(service.ordinal()) >= bytesLimit / RESERVED_PART && total() >= bytesLimit) {
+            return Optional.of(new Refusal.Overloaded("bytes of open calls", bytesLimit));
         }
-        if (calls.get(service.ordinal()) >= MAX_CALLS) {
-            return Optional.of(new Refusal.Overloaded("open calls", MAX_CALLS));
+        if (calls.get(service.ordinal()) >= callsLimit) {
+            return Optional.of(new Refusal.Overloaded("open calls", callsLimit));
         }
         return Optional.empty();
     }

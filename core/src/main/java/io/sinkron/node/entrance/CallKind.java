@@ -61,6 +61,24 @@ public enum CallKind {
     }
 
     /**
+     * Whether an {@link #EXEMPT} call is a query: a receive, a read for an operator, or another call that finishes no
+     * earlier work. Queries aren't delayed, but they are refused if they pile up.
+     */
+    public static boolean isQuery(Call call) {
+        if (call instanceof Call.Replicate to) {
+            return !to.isEssential()
+                    && (to.command().isRead()
+                            || to.command() instanceof LockCommand.ControlJob
+                            || to.command() instanceof LockCommand.PassTime);
+        } else if (call instanceof Call.Queue to) {
+            return RequestRules.isHarmless(to.request());
+        } else if (call instanceof Call.Cache to) {
+            return to.request() instanceof CacheRequest.States;
+        }
+        return call instanceof Call.ReadStale || call instanceof Call.ListQueues;
+    }
+
+    /**
      * Whether a call may overtake other calls under overload. That applies to keepalives, to calls that end or extend a
      * message delivery, and to exempt commands such as releases.
      */
