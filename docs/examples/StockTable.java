@@ -9,8 +9,7 @@ import javax.sql.DataSource;
 
 /**
  * The loader and the writer of a write-through cache, for a table in PostgreSQL. Pass one object to both {@code loader}
- * and {@code writer} of the cache's configuration, and choose the durability {@code WRITE_THROUGH}, so that the cache
- * can't lose a write that the table has.
+ * and {@code writer} of the cache's configuration.
  */
 public class StockTable implements CacheLoader<String, Long>, CacheWriter<String, Long> {
     /** A row whose pieces are null stands for a removed key. */

@@ -18,26 +18,30 @@ package io.sinkron.cache;
  * can't bring the key back. A call may be made more than once for one version, if a caller repeats a put under its
  * idempotency key.
  *
- * <p><b>Updates don't load.</b> {@code merge}, {@code compute}, {@code putIfAbsent} and the like see only what the cache
- * has. After an expiry, an eviction or a failed write they find the key absent, and their result overwrites the store's
- * value. A cache with both a loader and a writer logs one warning when an update finds its key absent. To change a stored
- * value, read it with {@link CoherentCache#getEntry}, write it with {@link CoherentCache#replaceIfVersion}, and repeat
- * both if that returns false.
+ * <p><b>Updates load first.</b> {@code merge}, {@code compute}, {@code putIfAbsent}, {@link Counters#add} and the like
+ * continue from your store's value, so they call the cache's {@linkplain CacheConfig.Builder#loader loader} for an
+ * absent key. Without a configured loader, they throw {@link IllegalArgumentException}.
  *
  * <p><b>Failures and races.</b>
  *
  * <ul>
- *   <li>If the writer fails, the entry is removed unless it was written again. An eviction doesn't call the writer.
- *   <li>If you repeat a failed update such as {@code merge} with its idempotency key, it loads the key first. It isn't
- *       applied again if your store has its result. Without a loader, it finds the key absent.
+ *   <li>If the process dies between the cache and the writer, the cache has a value that your store lacks, until the key
+ *       is written again or expires.
+ *   <li>If a write ends with an unknown outcome, the writer gets the key's value as soon as the cluster answers again.
+ *       While 10,000 keys wait for that, the cache refuses writes at this node. A node that closes logs such keys.
+ *   <li>If the writer fails, the entry is removed unless it was written again. That also drops earlier writes of the key
+ *       whose writers are still running, so an update may load your store's value without them.
+ *   <li>If you repeat a failed update such as {@code merge} with its idempotency key, it isn't applied again if your
+ *       store has its result.
  *   <li>If another call wrote the key before your repetition, the writer gets that newer value. If the entry was removed
  *       or has expired meanwhile, the repetition ends with {@link io.sinkron.IndeterminateException}: read the key.
- *   <li>A load that overlaps a write is repeated. Until the write returns, a reader may still get your store's older
- *       value, if the entry expires or is evicted at that moment.
- *   <li>Until a removal returns, a reader may still load the old value. The removal discards that value before it
- *       returns. But if another caller has updated the loaded value meanwhile, the result stays, and the removal is lost.
- *       This applies to {@code remove}, to {@code removeIfVersion}, and to a function that returns null. If a key is
- *       updated and removed concurrently, write a value that means "empty", such as 0, instead of removing it.
+ *   <li>Loads wait while the writer deletes a key.
+ *   <li>An entry is neither evicted nor expired while its writer runs. It is safe from eviction for the
+ *       {@linkplain CacheConfig.Builder#writeTimeout writeTimeout} and two seconds. If it should expire sooner than that,
+ *       it gets its real end when the writer has returned, with a new version and a second event for listeners. Neither
+ *       an eviction nor an expiry calls the writer.
+ *   <li>{@link CoherentCache#invalidateAll} doesn't wait for running writers. An update that follows it can load your
+ *       store's value without their writes, and overwrite them.
  * </ul>
  *
  * @param <K> keys

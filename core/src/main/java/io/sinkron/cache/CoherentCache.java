@@ -33,6 +33,12 @@ import org.jspecify.annotations.Nullable;
  * <p>One thread's asynchronous puts and removals of one key keep their order, except during a failover. Any other call can
  * overtake them, so wait for their futures before you read the key, release a lock, send a message or acknowledge one.
  *
+ * <p><b>Updates</b> are the writes that depend on the key's value: {@link #compute}, {@link #merge}, {@link #replace},
+ * {@link #putIfAbsent} and their variants. They keep an entry's own time to live, from a put that named one, whereas the
+ * cache's {@code timeToLive} and {@code maxIdle} restart with each write. If the cache has a
+ * {@linkplain CacheConfig.Builder#loader loader}, {@code compute} and {@code merge} load an absent key first, and can
+ * fail with {@link LoadFailedException}. The conditional updates load only if the cache also has a {@link CacheWriter}.
+ *
  * <p>Codecs run on the calling thread, or on the node's {@linkplain Sinkron.Builder#callbacks callback executor} for the results of asynchronous forms. Each reader gets a value
  * decoded for it alone, which it may change.
  *
@@ -180,7 +186,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
     CompletableFuture<Long> putAsync(K key, V value, PutOptions how, CallOptions options);
 
     /**
-     * Writes a key if the cache doesn't have it; never loads.
+     * Writes a key if the cache doesn't have it. With a {@link CacheWriter}, the loader must not have it either.
      *
      * @param key encodes to 1 to 512 bytes
      * @param value the value, not null
@@ -200,7 +206,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
     CompletableFuture<Optional<CacheEntry<V>>> putIfAbsentAsync(K key, V value, PutOptions how, CallOptions options);
 
     /**
-     * Writes a key if the cache has it.
+     * Writes a key if the cache has it. With a {@link CacheWriter}, an absent key is loaded first.
      *
      * @param key encodes to 1 to 512 bytes
      * @param value the value, not null
@@ -285,7 +291,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
 
     /**
      * Atomically computes a key's new value from its current one. The function runs on the cache's {@linkplain CacheConfig.Builder#executor executor}, while this node owns the key
-     * exclusively: other writers of the key, and readers at other nodes, wait for it. Absent keys aren't loaded, which matters in a cache with a {@link CacheWriter}.
+     * exclusively: other writers of the key, and readers at other nodes, wait for it. If the cache has a loader, an absent key is loaded first.
      *
      * <p>The node owns the key for one second at most. If the function takes longer and another write came in between, it runs
      * again, until the call's timeout. So it should be quick and free of side effects. It may use this and other caches, but must not write or load its own key.
@@ -352,8 +358,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
             K key, BiFunction<? super K, ? super V, ? extends V> function, PutOptions how, CallOptions options);
 
     /**
-     * Writes a value if the key is absent; otherwise combines both values, as {@link #compute}. An absent key isn't loaded, so with a {@link CacheWriter} the given
-     * value overwrites whatever the store has.
+     * Writes a value if the key is absent; otherwise combines both values, as {@link #compute}.
      *
      * @param function gets the present value and the given one; returns the new value, null to remove the key
      * @param key encodes to 1 to 512 bytes
@@ -401,7 +406,8 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      * Writes many keys at the same time, each on its own. Limits as in {@link #getAll}.
      *
      * @param entries at most 1 000
-     * @return the new versions, and which calls failed
+     * @return the new versions
+     * @throws BulkWriteException if any key has failed; it has the result of each key
      */
     BulkResult<K, Long> putAll(Map<? extends K, ? extends V> entries);
 
@@ -420,7 +426,8 @@ public interface CoherentCache<K, V> extends AutoCloseable {
      * Removes many keys at the same time, each on its own. Limits as in {@link #getAll}.
      *
      * @param keys at most 1 000; repeated ones count once
-     * @return which keys the cache had, and which calls failed
+     * @return which keys the cache had
+     * @throws BulkWriteException if any key has failed; it has the result of each key
      */
     BulkResult<K, Boolean> removeAll(Collection<? extends K> keys);
 
@@ -436,6 +443,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
     /**
      * Empties the cache at all nodes at one instant, whatever its size: a read that begins after this returns finds no entry from before. The cache's writer isn't told, so the
      * next reads load the keys anew. The entries' memory is freed within seconds, even in a full cluster. The cache's name takes a little room until {@link #destroy}.
+     * With a {@link CacheWriter}, call it only while no writes are open, or a later update can overwrite them.
      *
      * @throws UnsupportedOperationException for the cache without a name, {@link Sinkron#cache()}
      */

@@ -74,7 +74,9 @@ public final class LoanSamples {
                         new Change.Remove(),
                         new Change.Replace(VALUE, 6),
                         new Change.NextGeneration("format"),
-                        new Change.TakeBack(5, -6, true))
+                        new Change.TakeBack(5, -6, true),
+                        new Change.RemoveAndClaim(12_000),
+                        new Change.Replace(VALUE, 6, true))
                 .forEach(change -> all.add(new LoanMessage.Decided(1, 2, change)));
         all.add(new LoanMessage.Used(List.of(3L, 4L, 300L)));
         return all;

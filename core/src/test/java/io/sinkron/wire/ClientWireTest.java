@@ -3,7 +3,9 @@ package io.sinkron.wire;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.sinkron.Bytes;
 import io.sinkron.NodeId;
 import io.sinkron.common.ClientVersion;
 import io.sinkron.common.FeatureLevel;
@@ -11,12 +13,15 @@ import io.sinkron.formats.ClientSamples;
 import io.sinkron.formats.Fuzzer;
 import io.sinkron.formats.Golden;
 import io.sinkron.formats.LoanSamples;
+import io.sinkron.machine.cache.CacheRequest.Updater.Change;
+import io.sinkron.machine.cache.LoanMessage;
 import io.sinkron.machine.client.ClientMessage;
 import io.sinkron.spi.MalformedMessageException;
 import io.sinkron.spi.Message;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** The messages between clients and members: their frozen encodings, and bytes that are nearly one. */
@@ -43,6 +48,22 @@ class ClientWireTest {
             int version = level == FeatureLevel.V7 ? ClientVersion.V5 : VERSION;
             assertArrayEquals(bytes, wire.encode(wire.decode(ByteBuffer.wrap(bytes), version), version));
         });
+    }
+
+    @Test
+    void aMemberOfVersionFiveGetsThePlainChangeInPlaceOfANewOne() {
+        Bytes value = Bytes.utf8("v");
+        Map.<Change, Change>of(
+                        new Change.RemoveAndClaim(9), new Change.Remove(),
+                        new Change.Replace(value, 9, true), new Change.Replace(value, 9))
+                .forEach((change, plain) -> {
+                    Message message = new LoanMessage.Decided(1, 2, change);
+                    assertArrayEquals(
+                            wire.encode(new LoanMessage.Decided(1, 2, plain), ClientVersion.V5),
+                            wire.encode(message, ClientVersion.V5));
+                    ByteBuffer newer = ByteBuffer.wrap(wire.encode(message, ClientVersion.V6));
+                    assertThrows(MalformedMessageException.class, () -> wire.decode(newer, ClientVersion.V5));
+                });
     }
 
     @Test

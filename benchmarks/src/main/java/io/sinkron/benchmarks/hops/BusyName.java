@@ -6,7 +6,10 @@ import static io.sinkron.benchmarks.hops.TimedCluster.SETTLING;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.benchmarks.hops.TimedCluster.Caller;
+import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.Counters;
+import io.sinkron.cache.Durability;
 import io.sinkron.queue.ConsumerOptions;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.QueueConsumer;
@@ -72,7 +75,7 @@ public final class BusyName {
         Map<String, Function<Sinkron, Consumer<String>>> calls = new LinkedHashMap<>();
         calls.put("`put`", node -> key -> cache(node).put(key, 1L));
         calls.put("`compute`", node -> key -> cache(node).compute(key, (same, old) -> old == null ? 1 : old + 1));
-        calls.put("`Counters.add`", node -> key -> node.counters(cache(node)).add(key, 1));
+        calls.put("`Counters.add`, `BACKED_UP`", node -> counting(node, Durability.BACKED_UP));
         calls.put("`@CacheEvict`", node -> SpringCaches.shop(node)::change);
         calls.put(
                 "lock and unlock",
@@ -99,6 +102,13 @@ public final class BusyName {
 
     private static CoherentCache<String, Long> cache(Sinkron node) {
         return node.cache("counts", Codec.utf8(), Codec.longs());
+    }
+
+    private static Consumer<String> counting(Sinkron node, Durability durability) {
+        Counters<String> counters = node.counters(node.cache(CacheConfig.builder("counts", Codec.utf8(), Codec.longs())
+                .durability(durability)
+                .build()));
+        return key -> counters.add(key, 1);
     }
 
     /** Lets every thread repeat a call, and returns their total rate. */

@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Codec;
 import io.sinkron.Manual;
 import io.sinkron.benchmarks.hops.TimedCluster.Caller;
+import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.Durability;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -56,8 +58,10 @@ class BusyNameTest {
             cluster.delays(HOP, Duration.ZERO);
             for (Caller caller : Stream.concat(cluster.members().stream(), cluster.clients().stream())
                     .toList()) {
-                CoherentCache<String, Long> cache =
-                        caller.get(() -> caller.node().cache("counts", Codec.utf8(), Codec.longs()));
+                CoherentCache<String, Long> cache = caller.get(() -> caller.node()
+                        .cache(CacheConfig.builder("counts", Codec.utf8(), Codec.longs())
+                                .durability(Durability.BACKED_UP)
+                                .build()));
                 String key = cluster.newName();
                 caller.time(() -> cache.put(key, 0L));
                 long merge = caller.time(() -> cache.merge(key, 1L, Long::sum));

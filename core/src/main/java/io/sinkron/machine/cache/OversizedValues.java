@@ -31,11 +31,12 @@ final class OversizedValues {
     }
 
     /**
-     * Returns the outcome of a write, with the tombstone of an eviction in place of a value that is too large.
+     * Returns the outcome of a write, with the tombstone of an eviction in place of a value that is too large. If
+     * the value is {@linkplain PutMarks held}, the tombstone is a claim, so that loads wait for the cache's writer.
      *
      * @param guard the key of the cache's descriptor; null if the write is not a {@link CacheRequest.Guarded}
      */
-    Outcome evicted(Bytes key, @Nullable Bytes guard, Outcome outcome) {
+    Outcome evicted(Bytes key, @Nullable Bytes guard, Outcome outcome, long nowMillis) {
         MemoryValue written = outcome.written();
         if (guard == null || written == null || written.deleted()) {
             return outcome;
@@ -44,7 +45,12 @@ final class OversizedValues {
         return bytes > MIN_BOUND_BYTES && bytes > boundBytes(guard)
                 ? new Outcome(
                         outcome.answer(),
-                        new MemoryValue(written.version(), true, MemoryValue.EVICTED, 0, written.recent()))
+                        new MemoryValue(
+                                written.version(),
+                                true,
+                                MemoryValue.EVICTED,
+                                PutMarks.heldUntil(key, written.value(), nowMillis),
+                                written.recent()))
                 : outcome;
     }
 

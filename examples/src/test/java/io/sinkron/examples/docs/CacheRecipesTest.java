@@ -10,11 +10,11 @@ import io.sinkron.Codec;
 import io.sinkron.Manual;
 import io.sinkron.Postgres;
 import io.sinkron.Sinkron;
+import io.sinkron.UnavailableException;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheLoader;
 import io.sinkron.cache.CacheWriter;
 import io.sinkron.cache.CoherentCache;
-import io.sinkron.cache.Durability;
 import io.sinkron.cache.WriterFailedException;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.nio.ByteBuffer;
@@ -38,7 +38,6 @@ import org.junit.jupiter.api.Timeout;
 class CacheRecipesTest {
     private static final String PAGE = "docs/caches.md";
     private static final Class<?> ASIDE = Manual.load(Manual.block(PAGE, "static void changePrice("));
-    private static final Class<?> SALES = Manual.load(Manual.block(PAGE, "static void sell("));
     private static final Class<?> TABLE = Manual.load(Manual.file("docs/examples/StockTable.java"));
 
     private final Postgres database = Postgres.database();
@@ -133,7 +132,6 @@ class CacheRecipesTest {
         Object table = table();
         return node.cache(options.loader((CacheLoader<String, Long>) table)
                 .writer((CacheWriter<String, Long>) table)
-                .durability(Durability.WRITE_THROUGH)
                 .build());
     }
 
@@ -141,8 +139,8 @@ class CacheRecipesTest {
         return stock(node, CacheConfig.builder("stock", Codec.utf8(), Codec.longs()));
     }
 
-    private static void sell(CoherentCache<String, Long> stock, long pieces) throws Exception {
-        Manual.call(SALES, "sell", stock, "apples", pieces);
+    private static void sell(CoherentCache<String, Long> stock, long pieces) {
+        stock.merge("apples", -pieces, Long::sum);
     }
 
     private long storedPieces() {
@@ -199,6 +197,23 @@ class CacheRecipesTest {
     }
 
     @Test
+    void everyKindOfUpdateStartsFromTheDatabase() throws Exception {
+        database.execute("INSERT INTO stock (id, pieces) VALUES ('apples', 100)");
+        CoherentCache<String, Long> stock = stock(client);
+        assertEquals(Optional.of(100L), stock.putIfAbsent("apples", 0L));
+        stock.invalidateAll();
+        stock.compute("apples", (key, pieces) -> pieces - 1);
+        stock.invalidateAll();
+        stock.computeIfPresent("apples", (key, pieces) -> pieces - 2);
+        stock.invalidateAll();
+        assertEquals(93, client.counters(stock).add("apples", -4));
+        assertEquals(93, storedPieces());
+        stock.remove("apples");
+        sell(stock(member), 1);
+        assertEquals(-1, storedPieces());
+    }
+
+    @Test
     void concurrentSalesAreAllCounted() throws Exception {
         database.execute("INSERT INTO stock (id, pieces) VALUES ('apples', 100)");
         List<Future<?>> sellers = new ArrayList<>();
@@ -216,7 +231,7 @@ class CacheRecipesTest {
         assertEquals(20, storedPieces());
     }
 
-    /** The entry alone exceeds the bound, so each read loads it, and no version ever matches. */
+    /** The entry alone exceeds the bound, so each read loads it, and no update finds it. */
     @Test
     void aSaleEndsIfTheCacheCannotKeepTheLoadedValue() throws Exception {
         database.execute("INSERT INTO stock (id, pieces) VALUES ('apples', 100)");
@@ -226,6 +241,7 @@ class CacheRecipesTest {
                 bytes -> ByteBuffer.wrap(bytes).getLong());
         CoherentCache<String, Long> stock =
                 stock(member, CacheConfig.builder("stock", Codec.utf8(), padded).maxStoredBytes(1_024));
-        assertThrows(IllegalStateException.class, () -> sell(stock, 3));
+        assertThrows(UnavailableException.class, () -> sell(stock, 3));
+        assertEquals(100, storedPieces());
     }
 }

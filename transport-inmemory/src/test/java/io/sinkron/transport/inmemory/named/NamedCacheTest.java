@@ -14,6 +14,7 @@ import io.sinkron.Codec;
 import io.sinkron.CodecException;
 import io.sinkron.SinkronException;
 import io.sinkron.cache.BulkResult;
+import io.sinkron.cache.BulkWriteException;
 import io.sinkron.cache.CacheClosedException;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheEntry;
@@ -330,7 +331,9 @@ class NamedCacheTest {
         CoherentCache<String, Long> cache = numbers().get(0);
         cache.put("a", 1L);
         String tooLong = "x".repeat(513);
-        BulkResult<String, Boolean> removed = cache.removeAll(List.of("a", "", tooLong, "b"));
+        BulkResult<?, ?> removed = assertThrows(
+                        BulkWriteException.class, () -> cache.removeAll(List.of("a", "", tooLong, "b")))
+                .result();
         assertEquals(Map.of("a", true, "b", false), removed.results());
         assertEquals(List.of("", tooLong), List.copyOf(removed.failures().keySet()));
         assertFalse(removed.isComplete());

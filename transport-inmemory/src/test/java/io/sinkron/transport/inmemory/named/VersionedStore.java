@@ -28,6 +28,23 @@ final class VersionedStore implements CacheLoader<String, Long>, CacheWriter<Str
         rows.put(key, new Row(value, 0));
     }
 
+    /** Returns a writer of this store that first runs a delay. */
+    CacheWriter<String, Long> after(Runnable delay) {
+        return new CacheWriter<>() {
+            @Override
+            public void write(String key, Long value, long version) throws Exception {
+                delay.run();
+                VersionedStore.this.write(key, value, version);
+            }
+
+            @Override
+            public void delete(String key, long version) throws Exception {
+                delay.run();
+                VersionedStore.this.delete(key, version);
+            }
+        };
+    }
+
     Long value(String key) {
         Row row = rows.get(key);
         return row == null ? null : row.value();

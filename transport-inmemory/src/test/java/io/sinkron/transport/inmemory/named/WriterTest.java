@@ -156,25 +156,22 @@ class WriterTest {
         assertEquals(Optional.empty(), caches.get(2).get("k"));
     }
 
-    /** The end of a write throws away the claim that it finds, and can't tell a removal's claim from a load's. */
+    /** A later write ends the removal's claim, and leaves the key absent when its writer fails. */
     @ParameterizedTest
     @ValueSource(strings = {"remove", "compute"})
     void aValueThatIsLoadedAfterARemovalHasLostItsClaimIsThrownAway(String removing) throws Exception {
         List<CoherentCache<String, Long>> caches = caches();
-        store.seed("k", 1);
-        CountDownLatch mayWrite = new CountDownLatch(1);
-        CountDownLatch isWriting = holdTheWriterUntil(mayWrite);
-        CompletableFuture<Long> put = caches.get(0).putAsync("k", 2L, PutOptions.DEFAULT, PATIENT);
-        isWriting.await();
-
+        caches.get(0).put("k", 2L);
         CountDownLatch mayRemove = new CountDownLatch(1);
         CountDownLatch isRemoving = holdTheWriterUntil(mayRemove);
         CompletableFuture<?> removal = removing.equals("remove")
                 ? caches.get(1).removeAsync("k", PATIENT)
                 : caches.get(1).computeAsync("k", (key, old) -> null, PutOptions.DEFAULT, PATIENT);
         isRemoving.await();
-        mayWrite.countDown();
-        put.join();
+        store.beforeWrite = key -> {
+            throw new IOException("disk full");
+        };
+        assertThrows(WriterFailedException.class, () -> caches.get(0).put("k", 3L));
         assertEquals(Optional.of(2L), caches.get(2).get("k"), "loaded while the store still has it");
 
         mayRemove.countDown();
@@ -203,10 +200,12 @@ class WriterTest {
             isWriting.countDown();
             mayWrite.await();
         };
-        CompletableFuture<Long> put = caches.get(0)
-                .putAsync("k", 2L, PutOptions.DEFAULT.timeToLive(Duration.ofMillis(50)), PATIENT)
-                .toCompletableFuture();
+        CompletableFuture<Long> put = caches.get(0).putAsync("k", 2L, PutOptions.DEFAULT, PATIENT);
         Poll.until(() -> isWriting.getCount() == 0);
+        // This drops the entry, and doesn't call the writer.
+        caches.get(1)
+                .computeAsync("k", (key, old) -> null, PutOptions.DEFAULT.asLoaded(), PATIENT)
+                .join();
         Poll.until(() -> caches.get(1).get("k").equals(Optional.of(1L)));
         mayWrite.countDown();
         put.join();

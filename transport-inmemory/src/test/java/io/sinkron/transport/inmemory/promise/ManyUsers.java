@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.BadRequestException;
 import io.sinkron.CallOptions;
 import io.sinkron.Subscription;
 import io.sinkron.UnavailableException;
@@ -32,6 +33,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -247,6 +249,10 @@ final class ManyUsers {
 
     private void put(String key, String value, long version, Map<String, Expected> model) {
         PutOptions how = drawn.put(version);
+        if (refusesUpdates() && !how.isLoaded() && how.ifVersion().equals(OptionalLong.of(0))) {
+            assertThrows(BadRequestException.class, () -> nodes.await(anyCache().putAsync(key, value, how, CALL)));
+            return;
+        }
         Duration began = nodes.now();
         String stored = database.get(key);
         try {
@@ -270,7 +276,17 @@ final class ManyUsers {
                         nodes.now().plus(life).plus(POLL)));
     }
 
+    private boolean refusesUpdates() {
+        return drawn.hasWriter && !drawn.hasLoader;
+    }
+
     private void updatesOfAllProcessesAreAtomicAndReachAListener() {
+        if (refusesUpdates()) {
+            assertThrows(
+                    BadRequestException.class,
+                    () -> nodes.await(anyCache().mergeAsync("counter", "+", String::concat, FOR_EVER, CALL)));
+            return;
+        }
         List<Long> heard = new ArrayList<>();
         Subscription listening = anyCache().listen(event -> {
             if (event instanceof CacheEvent.Changed<String> change
@@ -349,6 +365,11 @@ final class ManyUsers {
                         .orThrow();
             }
             nodes.pass(Duration.ofMillis(120));
+        }
+        // Written entries can't be evicted until the writer's timeout and two seconds have passed.
+        for (int second = 0; drawn.isBounded && drawn.hasWriter && !areLoaded && second < 12; second++) {
+            assertEquals(active.size(), present(reader, active), "entries in use, after the stream");
+            nodes.pass(Duration.ofSeconds(1));
         }
         nodes.pass(Duration.ofMillis(1_500));
         assertEquals(active.size(), present(reader, active), "entries in use");

@@ -10,6 +10,7 @@ import io.sinkron.Codec;
 import io.sinkron.FullBudget;
 import io.sinkron.Refusal;
 import io.sinkron.UnavailableException;
+import io.sinkron.cache.BulkWriteException;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
@@ -118,7 +119,12 @@ class CacheBurstTest {
             CoherentCache<String, String> cache = cluster.node(0).cache("c", Codec.utf8(), filling);
 
             assertEquals(Map.of(), cache.putAll(entries).failures());
-            assertEquals(entries.keySet(), cache.putAll(entries).failures().keySet());
+            assertEquals(
+                    entries.keySet(),
+                    assertThrows(BulkWriteException.class, () -> cache.putAll(entries))
+                            .result()
+                            .failures()
+                            .keySet());
             var refusal = (Refusal.Overloaded) assertThrows(UnavailableException.class, () -> cache.put("a", ""))
                     .refusal();
             assertTrue(refusal.maximum() < Runtime.getRuntime().maxMemory() / 2);

@@ -104,8 +104,25 @@ class CacheCallsTest {
         return open(options -> options);
     }
 
+    /** Answers the next removal without a claim, as a member of release 1.1.0 does. */
+    private void removeWithoutClaim(CoherentCache<String, String> cache) {
+        cache.put("k", "v");
+        stored.clear();
+        Bytes line = node.calls(CacheRequest.Put.class).get(0).key();
+        node.await(cache.computeAsync("k", (key, old) -> null, PutOptions.DEFAULT.asLoaded(), DEFAULT));
+        node.answer(
+                        Update.class,
+                        new CacheAnswer.Updated(line, CacheAnswer.Updated.Effect.KEPT, Optional.empty(), 0, 0, false))
+                .once();
+    }
+
     private CoherentCache<String, String> withWriter(Runnable code) {
-        return open(options -> options.writeTimeout(ofSeconds(3)).writer(new CacheWriter<>() {
+        return withWriter(options -> options, code);
+    }
+
+    private CoherentCache<String, String> withWriter(
+            UnaryOperator<CacheConfig.Builder<String, String>> more, Runnable code) {
+        return open(options -> more.apply(options).writeTimeout(ofSeconds(3)).writer(new CacheWriter<>() {
             @Override
             public void write(String key, String value, long version) {
                 code.run();
@@ -439,6 +456,7 @@ class CacheCallsTest {
     @Test
     void aRemovalThrowsAwaySixteenLoadsAndThenDoesWithoutItsClaim() {
         CoherentCache<String, String> cache = withWriter(() -> {});
+        removeWithoutClaim(cache);
         Rule loads = node.answer(Claim.class, new CacheAnswer.BeingLoaded(Bytes.EMPTY, 1, 700));
         assertFalse(cache.remove("k"));
         assertEquals(17, node.calls(Claim.class).size());
@@ -453,6 +471,7 @@ class CacheCallsTest {
     @Test
     void aRemovalThatEmptyingOvertakesClaimsItsKeyInTheNewGeneration() {
         CoherentCache<String, String> cache = withWriter(() -> {});
+        removeWithoutClaim(cache);
         Rule late = node.holdCalls(Claim.class).once();
         CompletableFuture<Boolean> removal = cache.removeAsync("k", DEFAULT);
         late.awaitUse();
@@ -465,8 +484,26 @@ class CacheCallsTest {
     }
 
     @Test
-    void onlyAnUpdateWithAnEffectReachesTheWriter() {
+    void writesAreRefusedWhileTenThousandWaitForTheirFollowUp() {
         CoherentCache<String, String> cache = withWriter(() -> {});
+        Rule followUps = node.holdCalls(Update.class);
+        Rule unknown = node.answer(CacheRequest.Put.class, InterceptedNode.UNKNOWN);
+        for (int i = 0; i < 10_000; i++) {
+            var unused = cache.putAsync("k" + i, "v", PutOptions.DEFAULT, DEFAULT);
+        }
+        node.pass(100);
+        unknown.end();
+        assertRefusal(
+                "unavailable", "unconfirmed", assertThrows(UnavailableException.class, () -> cache.put("k", "v")));
+        followUps.end();
+        node.pass(100);
+        cache.put("k", "v");
+        assertEquals(List.of("k=v"), stored);
+    }
+
+    @Test
+    void onlyAnUpdateWithAnEffectReachesTheWriter() {
+        CoherentCache<String, String> cache = withWriter(options -> options.loader(key -> null), () -> {});
         assertFalse(cache.replace("k", "absent"));
         long version = cache.put("k", "a");
         assertEquals(Optional.of("a"), cache.putIfAbsent("k", "present"));

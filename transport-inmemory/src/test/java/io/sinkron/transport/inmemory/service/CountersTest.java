@@ -334,8 +334,8 @@ class CountersTest {
             @Override
             public void delete(List<String> key, long version) {}
         };
-        CoherentCache<List<String>, Long> cache =
-                node.sinkron.cache(withListKeys().writer(writer).build());
+        CoherentCache<List<String>, Long> cache = node.sinkron.cache(
+                withListKeys().loader(key -> null).writer(writer).build());
         Counters<List<String>> counters = node.sinkron.counters(cache);
         node.await(cache.whenOpen());
         Rule held = holdWrites();

@@ -74,6 +74,7 @@ final class InterceptedNode implements InvocationInterceptor {
     private final long startNanos;
     private final LocalNode real;
     private final List<Made> made = new ArrayList<>();
+    private final List<Object[]> mailbox = new ArrayList<>();
     private final List<Rule> onCalls = new ArrayList<>();
     private final List<Rule> onAnswers = new ArrayList<>();
     private final List<Command.CommandId> grants = new ArrayList<>();
@@ -84,6 +85,7 @@ final class InterceptedNode implements InvocationInterceptor {
     private Consumer<NodeEffect.Loss> losses;
     private boolean areLossesTold = true;
     private boolean areThreadsRefused;
+    private boolean isStalled;
     private long lostEvents;
     private int timers;
     private int timeouts;
@@ -103,6 +105,10 @@ final class InterceptedNode implements InvocationInterceptor {
         startNanos = platform.nanos();
         real = localNode(process.sinkron());
         InvocationHandler port = (proxy, method, arguments) -> {
+            if (isStalled && method.getName().matches("call|cancel") && !(arguments[0] instanceof Call.KeepAlive)) {
+                mailbox.add(arguments);
+                return null;
+            }
             switch (method.getName()) {
                 case "call" -> call((Call) arguments[0], cast(arguments[1]));
                 case "onLoss" -> {
@@ -187,6 +193,16 @@ final class InterceptedNode implements InvocationInterceptor {
 
     Rule holdCalls(Class<?> subject) {
         return new Rule(onCalls, subject, null);
+    }
+
+    /** Keeps all calls and cancellations, as the mailbox of a stopped node thread does. Only keepalives pass. */
+    void stall() {
+        isStalled = true;
+    }
+
+    /** Returns the heap that the services and the mailbox of {@link #stall} keep. */
+    long retainedBytes() {
+        return RetainedHeap.of(List.of(sinkron, mailbox));
     }
 
     Rule holdAnswers(Class<?> subject) {

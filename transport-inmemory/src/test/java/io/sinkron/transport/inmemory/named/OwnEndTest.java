@@ -1,0 +1,111 @@
+package io.sinkron.transport.inmemory.named;
+
+import static java.time.Duration.ofSeconds;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.Bytes;
+import io.sinkron.Codec;
+import io.sinkron.cache.CacheConfig;
+import io.sinkron.cache.CoherentCache;
+import io.sinkron.cache.Counters;
+import io.sinkron.transport.inmemory.sim.SimulatedNodes;
+import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
+import io.sinkron.transport.inmemory.sim.world.LinkQuality;
+import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** An entry's own time to live survives its updates, whereas the cache's restarts with each of them. */
+class OwnEndTest {
+    private static final int CLIENT = 3;
+
+    private final SimulatedNodes nodes = new SimulatedNodes(Memory.REPLICATED);
+
+    OwnEndTest() {
+        nodes.addClient();
+        // Each round trip would prolong an entry that kept only its remaining time.
+        nodes.network().quality(new LinkQuality(2_000_000, 2_000_000, 0, 0, 0, 0, 0));
+    }
+
+    @AfterEach
+    void stop() {
+        nodes.close();
+    }
+
+    private CoherentCache<String, Long> cache(int node, int ttlSeconds, int idleSeconds) {
+        return nodes.node(node)
+                .cache(CacheConfig.builder("logins", Codec.utf8(), Codec.longs())
+                        .timeToLive(ofSeconds(ttlSeconds))
+                        .maxIdle(ofSeconds(idleSeconds))
+                        .build());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0, 0", "3, 0, 0", "3, 1, 0", "3, 60, 0", "3, 0, 1", "3, 60, 1", "0, 1, 60"})
+    void anEntryThatIsUpdatedAllTheTimeExpiresAtItsOwnEnd(int node, int ttlSeconds, int idleSeconds) {
+        CoherentCache<String, Long> cache = cache(node, ttlSeconds, idleSeconds);
+        nodes.run(node, () -> {
+            cache.put("warm", 0L);
+            Duration began = nodes.now();
+            cache.put("k", 0L, ofSeconds(3));
+            for (var seen = cache.getEntry("k"); seen.isPresent(); seen = cache.getEntry("k")) {
+                assertTrue(nodes.now().minus(began).toMillis() < 3_500, "the entry lives on");
+                cache.replaceIfVersion("k", seen.get().version(), 1L);
+                cache.replace("k", 2L);
+                cache.computeIfPresent("k", (key, old) -> old + 1);
+            }
+            assertTrue(nodes.now().minus(began).toMillis() > 2_600, "the entry has expired early");
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "1, 0", "60, 1"})
+    void theFirstAdditionStartsAWindowAndLaterOnesKeepIt(int ttlSeconds, int idleSeconds) {
+        Counters<String> counters = nodes.node(CLIENT).counters(cache(CLIENT, ttlSeconds, idleSeconds));
+        nodes.run(CLIENT, () -> {
+            assertThrows(IllegalArgumentException.class, () -> counters.add("k", 1, Duration.ZERO));
+            assertEquals(1, counters.add("k", 1, ofSeconds(2)));
+            for (int window = 0; window < 2; window++) {
+                Duration began = nodes.now();
+                while (counters.add("k", 1, ofSeconds(2)) > 1) {
+                    assertTrue(nodes.now().minus(began).toMillis() < 2_400, "the window goes on");
+                }
+                assertTrue(nodes.now().minus(began).toMillis() > 1_700, "the window has ended early");
+            }
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"2, 0", "0, 2", "2, 60", "60, 2"})
+    void theCachesOwnExpiryRestartsUnlessTheEntryLivesForEver(int ttlSeconds, int idleSeconds) {
+        CoherentCache<String, Long> cache = cache(CLIENT, ttlSeconds, idleSeconds);
+        nodes.run(CLIENT, () -> {
+            for (long count = 1; count < 6; count++) {
+                assertEquals(Optional.of(count), cache.merge("k", 1L, Long::sum));
+                nodes.sleep(CLIENT, ofSeconds(1));
+            }
+            cache.put("endless", 0L, Duration.ZERO);
+            cache.merge("endless", 1L, Long::sum);
+            nodes.sleep(CLIENT, ofSeconds(4));
+            assertEquals(Optional.empty(), cache.get("k"));
+            assertEquals(idleSeconds != 2, cache.get("endless").isPresent());
+        });
+    }
+
+    @Test
+    void theCacheWithoutANameKeepsAnEntrysEndExactly() {
+        var cache = nodes.node(CLIENT).cache();
+        var key = Bytes.utf8("k");
+        nodes.run(CLIENT, () -> {
+            cache.put(key, key, ofSeconds(9));
+            long end = cache.getEntry(key).orElseThrow().expiresAtMillis();
+            cache.compute(key, (same, old) -> old);
+            assertEquals(end, cache.getEntry(key).orElseThrow().expiresAtMillis());
+        });
+    }
+}
