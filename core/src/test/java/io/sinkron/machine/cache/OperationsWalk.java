@@ -141,6 +141,9 @@ final class OperationsWalk implements WalkWatcher {
         changes++;
         String listener = box.id + "/" + box.incarnation;
         require(listeners.getOrDefault(listener, false), listener + " is told, and doesn't listen");
+        if (change.version() == CacheEffect.Changed.DROPPED) {
+            return; // reports a gap, and no change
+        }
         Long last = told.put(listener + "/" + change.key(), change.version());
         require(last == null || last < change.version(), listener + " was told of " + change + " after " + last);
     }

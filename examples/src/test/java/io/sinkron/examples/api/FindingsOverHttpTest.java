@@ -64,7 +64,7 @@ class FindingsOverHttpTest {
 
             nodes.library(2).close();
             await(() -> check(url) == 3 && printed.contains("WARNING member-down at n1, n2: member n3 is not live."));
-            assertTrue(printed.strip().endsWith("before 0.3.0): n3."), printed);
+            assertTrue(printed.strip().endsWith("can reach): n3."), printed);
             assertMetric(nodes.node(0), "sinkron_findings{code=\"member-down\",severity=\"warning\"} 1");
             JsonNode all =
                     nodes.node(1).call("GET", "/findings?scope=cluster").is(200).body();
@@ -78,7 +78,7 @@ class FindingsOverHttpTest {
         try (EmbeddedCluster embedded = new EmbeddedCluster();
                 ServerNode server = embedded.startServer()) {
             await(() -> check("http://" + server.http()) == 0);
-            assertTrue(printed.strip().endsWith("before 0.3.0): n1, n2, n3."), printed);
+            assertTrue(printed.strip().endsWith("can reach): n1, n2, n3."), printed);
         }
     }
 

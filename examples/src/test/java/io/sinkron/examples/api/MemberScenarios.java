@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
 import io.sinkron.examples.testkit.LocalNodes;
@@ -183,8 +184,10 @@ final class MemberScenarios extends ContractScenarios {
     }
 
     void aNewClusterHasTheHighestLevelAndAnUpgradeChangesNothing() {
-        assertEquals(7, any().call("GET", "/cluster").is(200).integer("feature_level"));
-        assertEquals(7, any().call("POST", "/cluster/upgrade").is(200).integer("feature_level"));
+        assertEquals(FeatureLevel.HIGHEST, any().call("GET", "/cluster").is(200).integer("feature_level"));
+        assertEquals(
+                FeatureLevel.HIGHEST,
+                any().call("POST", "/cluster/upgrade").is(200).integer("feature_level"));
     }
 
     void aBackupIsSent() {

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.sinkron.Codec;
 import io.sinkron.FreePorts;
 import io.sinkron.cache.CoherentCache;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
 import io.sinkron.examples.testkit.EmbeddedCluster;
@@ -234,7 +235,7 @@ class ServerAsClientTest {
         });
         Answer changed = ok("PUT", "/cluster/settings/maxLocks", "{'value':1234}");
         assertEquals(1234, changed.body().at("/settings/maxLocks").asLong());
-        assertEquals(7, ok("POST", "/cluster/upgrade").integer("feature_level"));
+        assertEquals(FeatureLevel.HIGHEST, ok("POST", "/cluster/upgrade").integer("feature_level"));
         String learner = "{'id':'n9','address':'127.0.0.1:" + FreePorts.next() + "','http':'','voter':false}";
         assertEquals(
                 4,

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.sinkron.spi.Connection;
 import io.sinkron.spi.Message.Lane;
-import io.sinkron.spi.VersionRange;
 import io.sinkron.spi.contract.Note;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -57,24 +56,6 @@ class SlowLinkTest {
             }
             link.allow(100_000);
             assertEquals(note, receiver.next());
-        }
-    }
-
-    @Test
-    void theFirstVersionKeepsTheOrderAndItsBytesCountAsLife() throws Exception {
-        try (Node member = Node.start("n1", Client.patient());
-                MeteredProxy link = new MeteredProxy(member.transport.localAddress());
-                Client old = new Client(Client.patient(), ends -> ends.context("cluster", new VersionRange(1, 1)))) {
-            link.allow(500_000);
-            old.transport.connect(NettyTransportOptions.text(link.address()));
-            Connection atClient = old.ends.nextOpened();
-            Connection atMember = member.clients.nextOpened();
-            Client.send(atClient, LONG);
-            Client.send(atClient, Note.of(Lane.CONTROL, 2, 10));
-            Node.await("bytes flow", () -> member.clients.progress.get() > 0);
-            link.allow(600_000);
-            assertEquals(LONG, member.clients.nextNote(atMember));
-            assertEquals(Note.of(Lane.CONTROL, 2, 10), member.clients.nextNote(atMember));
         }
     }
 }
