@@ -19,9 +19,9 @@ final class LibraryVersions {
     /** Returns an explanatory exception for a class or method that Lettuce couldn't find. */
     static IOException mismatch(LinkageError cause) {
         return new IOException(
-                "Lettuce " + version(RedisClient.class) + " cannot run with Netty " + nettyVersions() + " ("
-                        + cause + "). Lettuce 7 needs Netty 4.2; with Netty 4.1 use Lettuce 6.6 or a later 6.x."
-                        + " All parts of Netty must have the same version: import io.netty:netty-bom",
+                "import io.netty:netty-bom, so that all parts of Netty have the same version. Lettuce 7 needs Netty 4.2;"
+                        + " with Netty 4.1 use Lettuce 6.6 or a later 6.x. Lettuce " + version(RedisClient.class)
+                        + " cannot run with Netty " + nettyVersions() + ": " + cause,
                 cause);
     }
 

@@ -149,7 +149,7 @@ class BuildGuideTest {
                 "shop",
                 STARTER + forced + dependencies("implementation('io.lettuce:lettuce-core:7.7.0.RELEASE')"));
         build.gradle("libraries");
-        assertPrinted("All parts of Netty must have the same version", ping(build, "shop"));
+        assertPrinted("all parts of Netty have the same version", ping(build, "shop"));
     }
 
     @Test

@@ -68,9 +68,31 @@ class ApplicationsLibrariesTest {
             List<String> printed =
                     run(Tools.jars("oldest-netty") + File.pathSeparator + withoutNetty, WithRedis.class, redis.uri());
             String refusal =
-                    "Lettuce 7\\S* cannot run with Netty 4\\.1.*Lettuce 7 needs Netty 4\\.2; with Netty 4\\.1 use.*";
+                    ".*Lettuce 7 needs Netty 4\\.2; with Netty 4\\.1 use.*Lettuce 7\\S* cannot run with Netty 4\\.1.*";
             assertEquals(
                     1, printed.stream().filter(line -> line.matches(refusal)).count(), printed::toString);
+        }
+    }
+
+    /** That native library loads beside newer parts of Netty, and then lacks a function that they call. */
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void anOlderEpollIsNotUsedAndRedisNamesTheCure() throws Exception {
+        String mixed = Stream.of(CLASS_PATH.split(File.pathSeparator))
+                .filter(entry -> !new File(entry).getName().matches("netty-transport-\\w+-epoll.*"))
+                .collect(Collectors.joining(File.pathSeparator, Tools.jars("older-epoll") + File.pathSeparator, ""));
+        List<String> printed = run(mixed, MemberAndClient.class, "127.0.0.1:" + FreePorts.next());
+        assertTrue(printed.contains("locked: true"), printed::toString);
+        assertEquals(
+                1,
+                printed.stream()
+                        .filter(line -> line.contains("uses NIO instead of epoll"))
+                        .count(),
+                printed::toString);
+        try (LocalRedis redis = LocalRedis.start()) {
+            List<String> refusal = run(mixed, WithRedis.class, redis.uri());
+            assertTrue(
+                    refusal.stream().anyMatch(line -> line.startsWith("import io.netty:netty-bom")), refusal::toString);
         }
     }
 
@@ -109,6 +131,25 @@ class ApplicationsLibrariesTest {
                     .volatileLog()
                     .transport(NettyTransport.create(tls))
                     .start();
+        }
+    }
+
+    static final class MemberAndClient {
+        private MemberAndClient() {}
+
+        public static void main(String[] arguments) throws IOException {
+            System.setErr(System.out);
+            try (Sinkron member = Sinkron.builder()
+                            .node("n1")
+                            .members("n1=" + arguments[0])
+                            .volatileLog()
+                            .transport(NettyTransport.create())
+                            .start();
+                    Sinkron client = Sinkron.client().servers(arguments[0]).start()) {
+                member.awaitReady(Duration.ofSeconds(40));
+                client.awaitReady(Duration.ofSeconds(40));
+                System.out.println("locked: " + client.locks().tryLock("stock").isPresent());
+            }
         }
     }
 

@@ -1,7 +1,6 @@
 package io.sinkron.transport.netty;
 
 import io.netty.channel.epoll.EpollDatagramChannel;
-import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioDatagramChannel;
 import io.netty.resolver.HostsFileEntriesProvider;
 import io.netty.resolver.dns.DnsNameResolver;
@@ -119,10 +118,9 @@ final class Names {
     /** Queries the name servers. Each query creates a new resolver, so that nothing is cached. */
     @SuppressWarnings("deprecation") // Netty 4.1.113 has no datagramChannelType
     private List<InetAddress> askServers(String name) {
-        boolean isEpoll = loops.client() == EpollSocketChannel.class;
         try (DnsNameResolver resolver = servers.apply(
                         new DnsNameResolverBuilder(loops.group().next()))
-                .channelType(isEpoll ? EpollDatagramChannel.class : NioDatagramChannel.class)
+                .channelType(loops.isEpoll() ? EpollDatagramChannel.class : NioDatagramChannel.class)
                 .hostsFileEntriesResolver((host, types) -> null)
                 .queryTimeoutMillis(PATIENCE_MILLIS)
                 .build()) {
