@@ -5,15 +5,19 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Three network namespaces of Linux on one bridge, where packets of one direction can be thrown away. Needs root, and iproute2's {@code ip}. The bridge's
+ * Three network namespaces of Linux on one bridge, where packets of one direction, or large ones, can be thrown away. Needs root, and iproute2's {@code ip}. The bridge's
  * own address is the clients': they reach every node all the time.
  */
 final class Namespaces implements ServerProcesses.Hosts, AutoCloseable {
     private static final int COUNT = ServerProcesses.COUNT;
+    private static final AtomicInteger MADE = new AtomicInteger();
 
-    private final String name = "sk" + ProcessHandle.current().pid() % 100_000;
+    /** Differs for each network, because the kernel removes the devices of a closed one only later. */
+    private final String name = "sk" + ProcessHandle.current().pid() % 100_000 + "x" + MADE.incrementAndGet();
+
     private final List<String> made = new ArrayList<>();
 
     Namespaces() throws IOException {
@@ -64,6 +68,15 @@ final class Namespaces implements ServerProcesses.Hosts, AutoCloseable {
 
     void heal(int from, int to) throws IOException {
         ip("-n " + space(from) + " route del blackhole " + address(to) + "/32");
+    }
+
+    /** Gives the bridge's port of a node a smaller MTU than the nodes use, so that large packets vanish both ways. */
+    void dropLargePackets(int index) throws IOException {
+        // The kernel would pass a batch of segments through whatever the MTU is.
+        for (String space : made) {
+            ip("-n " + space + " link set eth0 gso_max_segs 1");
+        }
+        ip("link set " + space(index) + "v mtu 1300");
     }
 
     @Override

@@ -88,7 +88,8 @@ final class ServerProcesses implements AutoCloseable {
         this(directory, LOOPBACK, code, options);
     }
 
-    private ServerProcesses(Path directory, Hosts hosts, List<String> code, List<String> options)
+    /** Starts all, each where it belongs, with this code and these further options, and waits until they serve. */
+    ServerProcesses(Path directory, Hosts hosts, List<String> code, List<String> options)
             throws IOException, InterruptedException {
         this.options = options;
         this.directory = directory;
@@ -156,6 +157,11 @@ final class ServerProcesses implements AutoCloseable {
     /** Where a node serves HTTP. */
     int httpPort(int index) {
         return ports.get(COUNT + index);
+    }
+
+    /** Returns what a node's present process has logged. */
+    List<String> log(int index) {
+        return programs.get(index).out();
     }
 
     /** The leader, as a node knows it. */

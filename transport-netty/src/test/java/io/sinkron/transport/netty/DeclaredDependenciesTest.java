@@ -24,7 +24,7 @@ class DeclaredDependenciesTest {
 
     /**
      * The codecs are {@code netty-codec} in Netty 4.1 and {@code netty-codec-base} in 4.2. The handler brings either. The
-     * classes of epoll come with its native library, or Maven could take the two from different versions.
+     * classes of epoll and Unix come with the native library, or Maven could take them from different versions.
      */
     @Test
     void eachRequiredPartOfNettyIsDeclaredExceptForTheCodecsAndTheEpollClasses() throws IOException {
@@ -35,6 +35,7 @@ class DeclaredDependenciesTest {
                         .collect(Collectors.toSet());
         assertTrue(required.remove("netty-codec"), required::toString);
         assertTrue(required.remove("netty-transport-classes-epoll"), required::toString);
+        assertTrue(required.remove("netty-transport-unix-common"), required::toString);
         required.add("netty-transport-native-epoll");
         assertEquals(required, Set.copyOf(matches("<artifactId>(netty-[-\\w]+)<", dependencies())));
     }

@@ -58,7 +58,7 @@ class LinkTest {
                 new ClusterIdentity(),
                 new AtomicLong(1),
                 new AtomicReference<>(Hello.NOWHERE));
-        Link link = new Link(wiring, NodeId.of("n2"), Lane.CONTROL);
+        Link link = PeerLinks.to(NodeId.of("n2"), wiring).control();
         try (RawServer peer = new RawServer()) {
             link.connectTo(List.of(peer.address()));
             peer.accept(RawPeer.CONTROL).welcome("n2", "n1");
