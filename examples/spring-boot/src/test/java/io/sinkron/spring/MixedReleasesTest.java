@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Assumptions;
@@ -21,6 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -38,6 +41,19 @@ class MixedReleasesTest {
         public String read(String key, String row) {
             return row.equals("null") ? null : row;
         }
+
+        @Cacheable(cacheNames = "lists", key = "#p0", cacheManager = "cacheManager")
+        public List<String> list(String key, String row) {
+            return new ArrayList<>(List.of(row));
+        }
+
+        @CachePut(cacheNames = "lists", key = "#p0", cacheManager = "cacheManager")
+        public List<String> saveList(String key, String row) {
+            return new ArrayList<>(List.of(row));
+        }
+
+        @CacheEvict(cacheNames = "lists", cacheManager = "cacheManager")
+        public void evictList(String key) {}
     }
 
     /** Runs a command such as {@code read KEY ROW}, where the row is what the database has. */
@@ -47,6 +63,9 @@ class MixedReleasesTest {
         Object result = "done";
         switch (words[0]) {
             case "read" -> result = app.getBean(Rows.class).read(words[1], words[2]);
+            case "list" -> result = app.getBean(Rows.class).list(words[1], words[2]);
+            case "save-list" -> app.getBean(Rows.class).saveList(words[1], words[2]);
+            case "evict-list" -> app.getBean(Rows.class).evictList(words[1]);
             case "get" -> result = rows.get(words[1]).get();
             case "put" -> rows.put(words[1], words[2].equals("null") ? null : words[2]);
             case "evict" -> rows.evict(words[1]);
@@ -107,6 +126,11 @@ class MixedReleasesTest {
     }
 
     private static void check(UnaryOperator<String> one, UnaryOperator<String> other, boolean areResultsShared) {
+        assertEquals("done", one.apply("save-list roles admin"));
+        assertEquals("[admin]", other.apply("list roles loaded"));
+        assertEquals("done", other.apply("evict-list roles"));
+        assertEquals("[guest]", one.apply("list roles guest"));
+        assertEquals("[guest]", other.apply("list roles loaded"));
         for (String row : List.of("old", "null")) {
             for (String eviction : List.of("evict tea", "clear")) {
                 assertEquals("done", one.apply("clear"));
