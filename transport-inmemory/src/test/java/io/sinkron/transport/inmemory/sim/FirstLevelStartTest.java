@@ -1,5 +1,8 @@
 package io.sinkron.transport.inmemory.sim;
 
+import io.sinkron.spi.QueueAnswer;
+import io.sinkron.queue.QueueSettings;
+import java.util.Map;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -42,6 +45,7 @@ class FirstLevelStartTest {
     private static final CacheConfig<String, String> PAGES =
             CacheConfig.builder("pages").build();
     private static final long VERSION = 1L << 32;
+    private static final Bytes NONCE = Bytes.wrap(new byte[16]);
 
     @Test
     void allDataOpensDespiteCrashes() {
@@ -112,25 +116,62 @@ class FirstLevelStartTest {
         }
     }
 
-    /** Gives every member the log of a cluster with a lock, a message and a loaded value. Returns the lock's token. */
-    private static long writeOldLog(SimulatedNodes nodes) {
-        FirstLevelLog log = new FirstLevelLog(nodes.machine(0).options(), SimulatedNode.WALL_EPOCH_MILLIS - 10_000);
-        log.append(new LockCommand.OpenSession("session", 3_600_000, "", NodeId.of("n1")));
-        LockOwner owner = new LockOwner("session", "owner");
-        LockAnswer.Granted grant = (LockAnswer.Granted) log.append(new LockCommand.Acquire(
-                owner, "held", LockMode.EXCLUSIVE, 0, "", DeadlockPolicy.REJECT, Optional.empty()));
-        log.execute(
-                "jobs",
-                new QueueOp.Enqueue(
-                        List.of(NewMessage.of(Bytes.utf8("job"))), Optional.empty(), Bytes.wrap(new byte[16])));
-        Bytes loaded = Bytes.utf8((char) CacheKeys.LOADED + "loaded");
-        log.append(new MemoryCommand(List.of(
-                put(CacheKeys.generationKey("pages"), new CacheDescriptor(1, PAGES.format()).encode()),
-                put(CacheKeys.named("pages", 1, Bytes.utf8("page")), loaded))));
+    @Test
+    void movesThatWaitedForEachOtherEndAndADestroyedCacheLeavesNothing() {
+        try (SimulatedNodes nodes = SimulatedNodes.stopped(1, SimulatedNodes.SEED)) {
+            FirstLevelLog log = emptyLog(nodes);
+            QueueSettings narrow = QueueSettings.defaults().maxLength(1);
+            log.execute("failed", new QueueOp.Configure(narrow));
+            log.execute("failed", send("redriven"));
+            log.execute("jobs", new QueueOp.Configure(narrow.deadLetterQueue("failed")));
+            log.execute("jobs", send("rejected"));
+            var received = (QueueAnswer.Received) log.execute("jobs", new QueueOp.Receive(1, 0, "", NONCE, QueueOp.Receive.Kind.PLAIN));
+            log.execute("jobs", new QueueOp.Nack(List.of(received.deliveries().get(0).receipt()), 0, true, "broken"));
+            log.execute("failed", new QueueOp.Redrive("jobs", 0));
+            log.append(new MemoryCommand(
+                    List.of(put(CacheKeys.generationKey("destroyed"), new CacheDescriptor(2, "").encode()))));
+            assertTrue(log.state().memory().bytes() > 0);
+            write(log, nodes);
+            nodes.machine(0).start();
+            nodes.awaitReady();
+
+            Map.of("jobs", "redriven", "failed", "rejected").forEach((queue, body) -> assertEquals(
+                    body,
+                    nodes.call(0, () -> nodes.node(0).queue(queue, Codec.utf8()).receive(1, ofSeconds(20)))
+                            .get(0)
+                            .value()));
+            nodes.until(() -> nodes.node(0).cluster().status().state().contents().caches() == 0);
+        }
+    }
+
+    private static FirstLevelLog emptyLog(SimulatedNodes nodes) {
+        return new FirstLevelLog(nodes.machine(0).options(), SimulatedNode.WALL_EPOCH_MILLIS - 10_000);
+    }
+
+    private static void write(FirstLevelLog log, SimulatedNodes nodes) {
         for (SimulatedNode member : nodes.machines()) {
             member.keepsRightClock();
             member.disk().write(log.hardState(member.id()), log.entries());
         }
+    }
+
+    private static QueueOp send(String body) {
+        return new QueueOp.Enqueue(List.of(NewMessage.of(Bytes.utf8(body))), Optional.empty(), NONCE);
+    }
+
+    /** Gives every member the log of a cluster with a lock, a message and a loaded value. Returns the lock's token. */
+    private static long writeOldLog(SimulatedNodes nodes) {
+        FirstLevelLog log = emptyLog(nodes);
+        log.append(new LockCommand.OpenSession("session", 3_600_000, "", NodeId.of("n1")));
+        LockOwner owner = new LockOwner("session", "owner");
+        LockAnswer.Granted grant = (LockAnswer.Granted) log.append(new LockCommand.Acquire(
+                owner, "held", LockMode.EXCLUSIVE, 0, "", DeadlockPolicy.REJECT, Optional.empty()));
+        log.execute("jobs", send("job"));
+        Bytes loaded = Bytes.utf8((char) CacheKeys.LOADED + "loaded");
+        log.append(new MemoryCommand(List.of(
+                put(CacheKeys.generationKey("pages"), new CacheDescriptor(1, PAGES.format()).encode()),
+                put(CacheKeys.named("pages", 1, Bytes.utf8("page")), loaded))));
+        write(log, nodes);
         return grant.token();
     }
 
