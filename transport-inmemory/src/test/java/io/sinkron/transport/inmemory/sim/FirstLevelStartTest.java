@@ -1,8 +1,5 @@
 package io.sinkron.transport.inmemory.sim;
 
-import io.sinkron.spi.QueueAnswer;
-import io.sinkron.queue.QueueSettings;
-import java.util.Map;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -26,13 +23,16 @@ import io.sinkron.machine.cache.MemoryTable.MemoryCommand;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.lock.LockCommand;
 import io.sinkron.queue.Delivery;
+import io.sinkron.queue.QueueSettings;
 import io.sinkron.spi.MemoryOp;
 import io.sinkron.spi.MemoryValue;
 import io.sinkron.spi.NewMessage;
+import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.transport.inmemory.sim.world.SeededRandom;
 import io.sinkron.transport.inmemory.sim.world.SimulatedNode;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.function.Predicate;
@@ -125,8 +125,11 @@ class FirstLevelStartTest {
             log.execute("failed", send("redriven"));
             log.execute("jobs", new QueueOp.Configure(narrow.deadLetterQueue("failed")));
             log.execute("jobs", send("rejected"));
-            var received = (QueueAnswer.Received) log.execute("jobs", new QueueOp.Receive(1, 0, "", NONCE, QueueOp.Receive.Kind.PLAIN));
-            log.execute("jobs", new QueueOp.Nack(List.of(received.deliveries().get(0).receipt()), 0, true, "broken"));
+            var received = (QueueAnswer.Received)
+                    log.execute("jobs", new QueueOp.Receive(1, 0, "", NONCE, QueueOp.Receive.Kind.PLAIN));
+            log.execute(
+                    "jobs",
+                    new QueueOp.Nack(List.of(received.deliveries().get(0).receipt()), 0, true, "broken"));
             log.execute("failed", new QueueOp.Redrive("jobs", 0));
             log.append(new MemoryCommand(
                     List.of(put(CacheKeys.generationKey("destroyed"), new CacheDescriptor(2, "").encode()))));
@@ -135,12 +138,18 @@ class FirstLevelStartTest {
             nodes.machine(0).start();
             nodes.awaitReady();
 
-            Map.of("jobs", "redriven", "failed", "rejected").forEach((queue, body) -> assertEquals(
-                    body,
-                    nodes.call(0, () -> nodes.node(0).queue(queue, Codec.utf8()).receive(1, ofSeconds(20)))
-                            .get(0)
-                            .value()));
-            nodes.until(() -> nodes.node(0).cluster().status().state().contents().caches() == 0);
+            Map.of("jobs", "redriven", "failed", "rejected")
+                    .forEach((queue, body) -> assertEquals(
+                            body,
+                            nodes.call(
+                                            0,
+                                            () -> nodes.node(0)
+                                                    .queue(queue, Codec.utf8())
+                                                    .receive(1, ofSeconds(20)))
+                                    .get(0)
+                                    .value()));
+            nodes.until(
+                    () -> nodes.node(0).cluster().status().state().contents().caches() == 0);
         }
     }
 

@@ -200,6 +200,14 @@ final class SimulationRun {
                 recorder.marks().counts());
     }
 
+    private long uncommitted(List<SimulatedNode> members) {
+        return members.stream()
+                .flatMap(node -> node.machine().stream())
+                .map(Node::status)
+                .mapToLong(status -> raft.lastIndex(status.self()) - status.commitIndex())
+                .sum();
+    }
+
     private void drainWorkloads() {
         if (!isDraining) {
             isDraining = true;
@@ -326,8 +334,12 @@ final class SimulationRun {
             isServed = recovers(areDone, nanos);
             if (!isServed && outsiders.stream().anyMatch(this::leadsWithAFullWindow)) {
                 // The workloads ask for more than the window allows, so the queue shrinks only after they stop.
+                // The probes may wait for as long as it shrinks.
                 drainWorkloads();
-                isServed = recovers(areDone, 2 * plan.recoveryNanos());
+                for (long before = Long.MAX_VALUE; !isServed && uncommitted(outsiders) < before; ) {
+                    before = uncommitted(outsiders);
+                    isServed = recovers(areDone, 2 * plan.recoveryNanos());
+                }
             }
         } else if (!isServed
                 && probes.stream().allMatch(probe -> probe.isDone() || probe.cannotAwaitAWriteOf(slowWriteNanos()))) {
