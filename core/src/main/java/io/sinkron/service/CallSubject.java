@@ -79,6 +79,8 @@ public final class CallSubject {
             return named("release", "lock", release.lock());
         } else if (command instanceof LockCommand.ForceRelease release) {
             return named("release", "lock", release.lock());
+        } else if (command instanceof LockCommand.RevokeHold revoke) {
+            return named("release", "lock", revoke.lock());
         } else if (command instanceof LockCommand.Downgrade downgrade) {
             return locks(downgrade.lock(), 0);
         } else if (command instanceof LockCommand.ReadLock read) {

@@ -201,6 +201,7 @@ class LockWireProperties {
                     new LockCommand.CancelWait(id(), flag(), flag()),
                     new LockCommand.Downgrade(owner(), text(), number(), remember()),
                     new LockCommand.ForceRelease(text()),
+                    new LockCommand.RevokeHold(owner(), text(), number()),
                     new LockCommand.ReadLock(text()),
                     new LockCommand.ReadLocks(text(), text(), random.nextInt()),
                     new LockCommand.ForgetTick(text()),

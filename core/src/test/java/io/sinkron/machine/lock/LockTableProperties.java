@@ -176,6 +176,10 @@ class LockTableProperties {
                 long token = hold == null ? index : step.number() == 0 ? hold.token - 1 : hold.token;
                 LockOwner who = hold == null ? owner : hold.owner;
                 String which = hold == null ? lock : hold.lock;
+                if (step.kind() == 63) {
+                    run(new LockCommand.RevokeHold(who, which, token));
+                    return;
+                }
                 run(
                         step.kind() < 64
                                 ? new LockCommand.Release(who, which, token, remember(step, who, lock))

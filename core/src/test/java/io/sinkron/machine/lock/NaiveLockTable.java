@@ -66,6 +66,8 @@ final class NaiveLockTable extends NaiveLockState {
             cancel(id, c);
         } else if (command instanceof LockCommand.ForceRelease c) {
             force(id, c.lock());
+        } else if (command instanceof LockCommand.RevokeHold c) {
+            revoke(id, c);
         }
         advance();
     }
@@ -643,5 +645,20 @@ final class NaiveLockTable extends NaiveLockState {
         }
         keptUntil.remove(lock);
         answers.put(id, new LockAnswer.ForceReleased(lock, released));
+    }
+
+    private void revoke(CommandId id, LockCommand.RevokeHold command) {
+        Hold hold = hold(command.owner(), command.lock());
+        if (hold == null || hold.token != command.token()) {
+            answers.put(id, new LockAnswer.NotHolder(command.lock(), command.owner(), command.token()));
+            return;
+        }
+        while (holds.contains(hold)) {
+            oneLevelLess(hold);
+        }
+        if (holders(hold.lock).isEmpty()) {
+            keptUntil.remove(hold.lock);
+        }
+        answers.put(id, new LockAnswer.ForceReleased(hold.lock, List.of(hold.owner)));
     }
 }

@@ -139,6 +139,7 @@ class GateTest {
                 USED,
                 lock -> List.of(
                         propose(new LockCommand.ForceRelease(lock)),
+                        propose(new LockCommand.RevokeHold(OWNER, lock, 1)),
                         propose(new LockCommand.ForgetTick(lock)),
                         propose(new LockCommand.ReportJob(lock, JobPlan.NONE, 1, Optional.empty())),
                         propose(new LockCommand.ControlJob(lock, LockCommand.JobAction.RUN, 1)),

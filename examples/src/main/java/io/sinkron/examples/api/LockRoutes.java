@@ -11,6 +11,7 @@ import io.sinkron.examples.json.JsonWriter;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LockAdministration;
 import io.sinkron.lock.LockMode;
+import io.sinkron.lock.LockOwner;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.service.ClientSessions;
 import io.sinkron.service.ClientSessions.LockGrant;
@@ -46,6 +47,7 @@ final class LockRoutes {
                 .route("POST", "/locks/{name}/release", this::release)
                 .route("GET", "/locks/{name}", this::show)
                 .route("DELETE", "/locks/{name}", this::forceRelease)
+                .route("POST", "/locks/{name}/force-release", this::revoke)
                 .route("GET", "/locks", this::list)
                 .route("GET", "/locks-graph", this::graph)
                 .route("GET", "/ticks", this::ticks)
@@ -152,7 +154,22 @@ final class LockRoutes {
     private Pending<Response> forceRelease(Request request) {
         String name = Input.name(request, "name");
         return Pending.of(administration.forceReleaseAsync(name, Input.options(request)))
-                .map(released -> Response.ok(w -> w.text("lock", name).objects("released", released, LockJson::owner)));
+                .map(owners -> released(name, owners));
+    }
+
+    /** A route of its own, because a server of release 1.1.0 would ignore a parameter and release every hold. */
+    private Pending<Response> revoke(Request request) {
+        String name = Input.name(request, "name");
+        JsonObject body = request.json();
+        LockOwner owner = new LockOwner(Input.session(body), owner(body));
+        long token = body.integer("token", 1, MAX_TOKEN);
+        body.end();
+        return Pending.of(administration.forceReleaseAsync(name, owner, token, Input.options(request)))
+                .map(done -> released(name, List.of(owner)));
+    }
+
+    private static Response released(String name, List<LockOwner> owners) {
+        return Response.ok(w -> w.text("lock", name).objects("released", owners, LockJson::owner));
     }
 
     private Pending<Response> list(Request request) {

@@ -3,8 +3,11 @@ package io.sinkron.examples.cli;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.PrintStream;
+import java.util.List;
 import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** The commands with which an operator looks at locks and frees them. */
@@ -108,6 +111,19 @@ final class LockAdminCommands {
         @Parameters(index = "0", paramLabel = "NAME", description = "The lock.")
         private String name = "";
 
+        @Option(
+                names = "--fencing-token",
+                paramLabel = "TOKEN",
+                description = "Ends only the hold with this token, which 'lock show' prints. Fails if that hold has"
+                        + " already ended.")
+        private @Nullable Long token;
+
+        @Option(
+                names = "--holder",
+                paramLabel = "SESSION/OWNER",
+                description = "Chooses among readers that share the token.")
+        private @Nullable String chosen;
+
         private boolean wasKept;
 
         @Override
@@ -115,7 +131,9 @@ final class LockAdminCommands {
             String path = ApiClient.path("/locks/", name, "");
             JsonNode before = api.call("GET", path, null);
             wasKept = before.has("kept_ms");
-            JsonNode result = api.callOnce("DELETE", path, null);
+            JsonNode result = token == null && chosen == null
+                    ? api.callOnce("DELETE", path, null)
+                    : api.callOnce("POST", path + "/force-release", onlyHold(before));
             for (JsonNode released : result.path("released")) {
                 for (JsonNode holder : before.path("holders")) {
                     if (holder.has("label")
@@ -126,6 +144,28 @@ final class LockAdminCommands {
                 }
             }
             return result;
+        }
+
+        private JsonNode onlyHold(JsonNode lock) {
+            List<JsonNode> holds = lock.path("holders")
+                    .valueStream()
+                    .filter(holder -> token == null || holder.path("token").asLong() == token)
+                    .filter(holder -> chosen == null || id(holder).equals(chosen))
+                    .toList();
+            if (holds.isEmpty()) {
+                throw new CommandFailure.Refused(
+                        "not-holder", "The lock " + quoted(name) + " has no such hold, so nothing was released");
+            } else if (holds.size() > 1) {
+                throw new CommandFailure.Refused(
+                        "bad-request",
+                        holds.size() + " readers share the token " + token + ". Choose one with --holder, such as "
+                                + quoted(id(holds.get(0))));
+            }
+            return holds.get(0).<ObjectNode>deepCopy().retain("session", "owner", "token");
+        }
+
+        private static String id(JsonNode holder) {
+            return holder.path("session").asText() + "/" + holder.path("owner").asText();
         }
 
         @Override

@@ -196,6 +196,10 @@ final class LockScenarios extends ContractScenarios {
     void anAdministratorReleases() {
         String lock = fresh("lock");
         String alice = session();
+        long token = acquire(lock, alice, "shared", "").is(200).integer("token");
+        String hold = "{'session':'" + alice + "','token':" + token + "}";
+        any().call("POST", "/locks/" + lock + "/force-release", hold).is(200);
+        any().call("POST", "/locks/" + lock + "/force-release", hold).is(409, "not-holder");
         acquire(lock, alice, "exclusive", "").is(200);
         acquire(lock, alice, "exclusive", "").is(200);
         Answer forced = any().call("DELETE", "/locks/" + lock).is(200);

@@ -36,6 +36,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -182,6 +183,26 @@ class RepairCommandsTest {
         next.join().close();
         assertPrints("lock show jobs/a+b", "The lock 'jobs/a+b' is free.");
         assertPrints("lock release jobs/a+b", "The lock 'jobs/a+b' had no holder.");
+    }
+
+    @Test
+    void aReleaseWithAFencingTokenEndsOnlyThatHold() throws Exception {
+        LockHandle writer = node.locks().lock(LockRequest.exclusive("report").label("export"));
+        List<CompletableFuture<LockHandle>> readers = Stream.of("first", "second")
+                .map(owner -> node.locks()
+                        .lockAsync(LockRequest.shared("report").owner(owner).maxWait(Duration.ofMinutes(5))))
+                .toList();
+        awaitEndOf(() -> json("lock show report").path("waiters").size() < 2);
+        String release = "lock release report --fencing-token ";
+        assertPrints(release + writer.fencingToken(), "Took 'report' from 'export' in the session \\w+\\.");
+        assertTrue(run(1, release + writer.fencingToken()).contains("nothing was released"));
+
+        release += readers.get(0).join().fencingToken();
+        assertTrue(run(1, release).contains("--holder"));
+        String session = json("lock show report").at("/holders/0/session").asText();
+        run(0, release + " --holder " + session + "/first");
+        assertEquals(List.of("second"), json("lock show report").findValuesAsText("owner"));
+        readers.get(1).join().close();
     }
 
     @Test

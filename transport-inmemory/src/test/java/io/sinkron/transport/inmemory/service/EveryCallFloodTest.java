@@ -20,6 +20,7 @@ import io.sinkron.cache.PutOptions;
 import io.sinkron.cache.ReadMode;
 import io.sinkron.lock.LockAdministration;
 import io.sinkron.lock.LockHandle;
+import io.sinkron.lock.LockOwner;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockService;
 import io.sinkron.queue.Delivery;
@@ -111,6 +112,9 @@ class EveryCallFloodTest {
         all.put("JobAdministration.resumeAsync/2", t -> t.locks().jobs().resumeAsync(t.name(), BRIEF));
         all.put("JobAdministration.runAsync/2", t -> t.locks().jobs().runAsync(t.name(), BRIEF));
         all.put("JobAdministration.forgetAsync/2", t -> t.locks().jobs().forgetAsync(t.name(), BRIEF));
+        all.put(
+                "LockAdministration.forceReleaseAsync/4",
+                t -> t.admin().forceReleaseAsync(t.name(), new LockOwner("s", "o"), 1, BRIEF));
         all = GIVING_BACK;
         all.put("LockHandle.closeAsync/0", t -> t.shared.closeAsync());
         all.put("LockAdministration.forceReleaseAsync/2", t -> t.admin().forceReleaseAsync("held", BRIEF));
