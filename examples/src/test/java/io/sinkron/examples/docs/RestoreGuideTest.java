@@ -76,7 +76,6 @@ class RestoreGuideTest {
             + handler("payWithId", "announceWithId(connection, payment);")
             + handler("ship", "announceShipment(connection, payment);").replace("payments", "shipments")
             + handler("track", "").replace("payments", "shipments")
-            + Manual.block("docs/caches.md", "static void sell(")
             + Manual.block("docs/fencing.md", "static long fenced("));
 
     @TempDir
@@ -299,7 +298,7 @@ class RestoreGuideTest {
     }
 
     private void sellAndCredit(long pears) throws Exception {
-        Manual.call(SHOP, "sell", stock, "pears", pears);
+        stock.merge("pears", -pears, Long::sum);
         credit();
     }
 
