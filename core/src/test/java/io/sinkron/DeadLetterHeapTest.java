@@ -54,7 +54,7 @@ class DeadLetterHeapTest {
         Path directory = Path.of(arguments[0]);
         int sent = fillAndReject(directory);
         try (Sinkron node = start(directory)) {
-            assertEquals(sent, node.queue("failed", Codec.utf8()).stats().ready());
+            assertEquals(sent, node.queue("sinkron:dead:orders", Codec.utf8()).stats().ready());
             assertWithinLimits(node);
         }
     }
@@ -62,7 +62,6 @@ class DeadLetterHeapTest {
     private static int fillAndReject(Path directory) throws Exception {
         try (Sinkron node = start(directory)) {
             MessageQueue<String> orders = node.queue("orders", Codec.utf8());
-            orders.reconfigure(settings -> settings.deadLetterQueue("failed"));
             int sent = fill(orders);
             for (int rejected = 0; rejected < sent; ) {
                 List<Delivery<String>> batch = orders.receive(BATCH, Duration.ofSeconds(30));
@@ -76,6 +75,7 @@ class DeadLetterHeapTest {
                 Thread.sleep(50);
             }
             assertWithinLimits(node);
+            node.locks().lock("job", Duration.ofSeconds(30)).close();
             return sent;
         }
     }

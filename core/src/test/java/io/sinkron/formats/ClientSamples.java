@@ -6,6 +6,7 @@ import io.sinkron.Finding;
 import io.sinkron.FindingCode;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
+import io.sinkron.ServiceKind;
 import io.sinkron.cluster.Configuration;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.Setting;
@@ -33,6 +34,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /** Samples of the messages between clients and members. */
@@ -124,7 +126,7 @@ public final class ClientSamples {
         samples.with(
                 Finding.class,
                 FindingCode.REDIS_AWAY.finding("away").withAction("Act."),
-                FindingCode.MESSAGES_DROPPED.finding("q", "dropped").withAction("Act."));
+                new Finding("messages-dropped", Finding.Severity.ERROR, Set.of(ServiceKind.QUEUES), "q", "dropped", "Act."));
         samples.with(ClientMessage.Applied.class, new ClientMessage.Applied(1, new LockAnswer.Done()));
         samples.with(ClientMessage.Grants.class, new ClientMessage.Grants(Map.of("session", Map.of(1L, 2))));
         samples.with(

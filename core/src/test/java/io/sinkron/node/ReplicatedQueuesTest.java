@@ -73,6 +73,9 @@ class ReplicatedQueuesTest {
     void readsSeeEarlierWritesAndAddNoLogEntry() {
         for (int i = 1; i <= 3; i++) {
             enqueue("m" + i, 0);
+            if (i == 1) {
+                owner(); // the second call of a new queue names its dead-letter queue
+            }
             long before = index();
             for (String at : List.of("n1", "n2", "n3")) {
                 assertEquals(i, peeked(NodeId.of(at)));

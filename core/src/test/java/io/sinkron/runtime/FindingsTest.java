@@ -114,7 +114,7 @@ class FindingsTest {
 
     @Test
     void clientsGetTheFindingsOfTheStoresAndNotThoseOfTheMemberItself() {
-        Finding dropped = FindingCode.MESSAGES_DROPPED.finding("q", "dropped");
+        Finding dropped = FindingCode.DEAD_LETTERS.finding("q", "dropped");
         Finding away = FindingCode.REDIS_AWAY.finding("away");
         findings.happened(dropped);
         findings.happened(FindingCode.DISK_FILLING.finding("this node's disk fills"));

@@ -44,7 +44,6 @@ final class RedisQueueStore implements QueueStore, IdentifiedStore {
     private final QueueIndex index;
     private final IdExpiry expiry;
     private final LostWrites lostWrites;
-    private final RedisDrops drops;
     private final Future<?> ticks;
     private final AtomicBoolean isClosed = new AtomicBoolean();
 
@@ -64,7 +63,6 @@ final class RedisQueueStore implements QueueStore, IdentifiedStore {
         this.index = new QueueIndex(routes, options.prefix());
         this.expiry = new IdExpiry(routes, options.prefix(), clock);
         this.lostWrites = new LostWrites(routes, options.prefix(), parts.nanos());
-        this.drops = new RedisDrops(parts.nanos());
         this.ticks = routes.everySecond(() -> {
             expiry.tick();
             lostWrites.tick();
@@ -105,7 +103,7 @@ final class RedisQueueStore implements QueueStore, IdentifiedStore {
                     .whenComplete((replies, error) -> {
                         if (error != null) {
                             fail(StoreErrors.of(error));
-                        } else if (drops.take(queue, replies).isEmpty()) {
+                        } else if (replies.isEmpty()) {
                             place();
                         } else {
                             next();
@@ -124,7 +122,7 @@ final class RedisQueueStore implements QueueStore, IdentifiedStore {
             int version = isDrop(batch.get(batch.size() - 1)) ? index.forgetting(queue) : 0;
             listed.thenCompose(ready -> calls.run(call(batch))).whenComplete((replies, error) -> {
                 if (error == null) {
-                    accept(batch, drops.take(queue, replies), version);
+                    accept(batch, replies, version);
                 } else {
                     fail(StoreErrors.of(error));
                 }
@@ -301,7 +299,7 @@ final class RedisQueueStore implements QueueStore, IdentifiedStore {
     public List<Finding> findings() {
         return isClosed.get()
                 ? List.of()
-                : Stream.of(routes.queueFindings(), lostWrites.findings(), drops.findings())
+                : Stream.of(routes.queueFindings(), lostWrites.findings())
                         .flatMap(List::stream)
                         .toList();
     }

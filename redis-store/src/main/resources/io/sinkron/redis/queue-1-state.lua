@@ -86,7 +86,6 @@ local runFirst, runSize, open, openDue, isBare, opened -- see part 2
 local settings = {} -- the values of SETTINGS: paused, dead, visibility, maxDeliveries, maxLength, retention, deadLetter, graveyard
 local incoming      -- the last value of SETTINGS
 local hasChanged    -- whether a value of SETTINGS has changed
-local drops         -- nil, or how many messages this call has dropped for lack of a dead-letter queue, for each cause of DroppedMessages
 
 -- The field `order` of META: a queue that has it follows the rules of feature level 4, even for a caller that doesn't know of that level yet. It has how many
 -- sequences were taken as the turns of postponed messages. Then follows where reorder() goes on in MEMBERS; '' once it is done.

@@ -61,10 +61,6 @@ local function finish(k, m, now, delay, isDead, reason, keptClaim)
     local cause = isDead and 'rejected' or hasFailed and 'max-deliveries' or 'consumers-lost'
     bytes.add(#message, 1)
     addMoves({ k, message }, '', reason ~= '' and reason or cause)
-  elseif settings.deadLetter == '' then
-    local cause = isDead and 1 or hasFailed and 2 or 3
-    drops = drops or { 0, 0, 0 }
-    drops[cause] = drops[cause] + 1
   end
 end
 

@@ -1,6 +1,5 @@
 -- Does the operations of a call. The result is one list. For each queue it has a number and so many replies, one for each operation that was done; -1 if the
 -- queue's turn did not come; a text if it had an error. A reply is a text that begins with a letter, or a list that begins with one.
--- If the operations have dropped messages, one more reply follows theirs: '#' and the counts.
 
 local clock     -- the store's time in ms
 local indexed   -- what defineIndexed() returns, once an operation has needed it
@@ -49,7 +48,7 @@ end
 
 -- Does one queue's operations. Returns an error text, or nothing.
 local function serve()
-  wrote, isIndexed, drops = false, false, nil
+  wrote, isIndexed = false, false
   local isBegun, problem = pcall(begin)
   if not isBegun or problem then
     return 'SINKRON 0 ' .. messageOf(problem)
@@ -58,9 +57,6 @@ local function serve()
   local isSaved, unsaved = pcall(save)
   if not (isDone and isSaved) then
     return 'SINKRON ' .. (wrote and '1 ' or '0 ') .. messageOf(isDone and unsaved or failure)
-  end
-  if drops then
-    reply('#' .. drops[1] .. ' ' .. drops[2] .. ' ' .. drops[3])
   end
 end
 

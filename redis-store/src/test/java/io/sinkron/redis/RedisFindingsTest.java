@@ -72,40 +72,6 @@ class RedisFindingsTest {
     }
 
     @Test
-    void messagesThatDieWithoutADeadLetterQueueAreCountedByCause() throws Exception {
-        AtomicLong nanos = new AtomicLong();
-        try (RedisProcess redis = RedisProcess.start();
-                RedisStores stores = RedisStores.connect(
-                        redis.uri(),
-                        RedisProcess.OPTIONS,
-                        RedisStores.Parts.real().withNanos(nanos::get))) {
-            QueueStore store = stores.queueStore();
-            QueueSettings once = QueueSettings.defaults().maxDeliveries(1);
-            run(store, "kept", new QueueOp.Claim(), new QueueOp.Configure(once.deadLetterQueue("dead")));
-            run(store, "lost", new QueueOp.Claim(), new QueueOp.Configure(once));
-            for (String queue : List.of("kept", "lost")) {
-                List<String> receipts = ((QueueAnswer.Received) run(store, queue, enqueue("a", "b", "c"), receive(3))
-                                .get(1))
-                        .deliveries().stream()
-                                .map(QueueAnswer.Delivery::receipt)
-                                .toList();
-                run(
-                        store,
-                        queue,
-                        new QueueOp.Nack(receipts.subList(0, 1), 0, true, "bad"),
-                        new QueueOp.Nack(receipts.subList(1, 3), 0, false, ""));
-            }
-            assertEquals(List.of(), about("kept", store));
-            awaitFinding(
-                    () -> about("lost", store),
-                    FindingCode.MESSAGES_DROPPED,
-                    "dropped 3 messages for lack of a dead-letter queue: 1 rejected by a consumer, 2 failed");
-            nanos.set(LostWrites.LISTED.toNanos());
-            awaitNo(store::findings, FindingCode.MESSAGES_DROPPED);
-        }
-    }
-
-    @Test
     void theLossOfAllKeysIsAFinding() throws Exception {
         try (RedisProcess redis = RedisProcess.start();
                 RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS)) {

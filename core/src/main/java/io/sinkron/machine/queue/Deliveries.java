@@ -1,6 +1,5 @@
 package io.sinkron.machine.queue;
 
-import io.sinkron.machine.queue.DroppedMessages.Cause;
 import io.sinkron.machine.queue.QueueContents.MovingMessages;
 import io.sinkron.machine.queue.QueueContents.MovingMessages.MovingMessage;
 import io.sinkron.machine.queue.QueueContents.StoredMessage;
@@ -11,10 +10,8 @@ import io.sinkron.spi.QueueAnswer.Delivery;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueOp.Receive.Kind;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -47,9 +44,6 @@ final class Deliveries {
 
     /** The sequence from which on no delivery has ended without an acknowledgement; 0 while that isn't recorded. */
     private long firstClean;
-
-    /** The drops that {@link #takeDropped} has not returned yet. No part of the state. */
-    private Map<Cause, Long> dropped = Map.of();
 
     Deliveries(QueueContents contents, MovingMessages moving) {
         this.contents = contents;
@@ -353,26 +347,9 @@ final class Deliveries {
         if (deadLetter || hasFailed || isPoison) {
             String cause = deadLetter ? REJECTED : hasFailed ? MAX_DELIVERIES : CONSUMERS_LOST;
             die(message, reason.isEmpty() ? cause : reason);
-            if (settings.deadLetter().isEmpty()) {
-                countDrop(deadLetter ? Cause.REJECTED : hasFailed ? Cause.MAX_DELIVERIES : Cause.CONSUMERS_LOST);
-            }
         } else {
             giveBack(message, now, delayMillis, keptReceipt);
         }
-    }
-
-    private void countDrop(Cause cause) {
-        if (dropped.isEmpty()) {
-            dropped = new EnumMap<>(Cause.class);
-        }
-        dropped.merge(cause, 1L, Long::sum);
-    }
-
-    /** Returns the messages that were dropped for lack of a dead-letter queue since the last call. */
-    Map<Cause, Long> takeDropped() {
-        Map<Cause, Long> taken = dropped;
-        dropped = Map.of();
-        return taken;
     }
 
     private void giveBack(StoredMessage message, long now, long delayMillis, String keptReceipt) {

@@ -15,7 +15,6 @@ import io.sinkron.spi.QueueOp;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
@@ -149,12 +148,6 @@ public final class QueueTables {
             table.guessWaiters(answers, isDirect);
         }
         return answers;
-    }
-
-    /** Returns the messages that a queue has dropped for lack of a dead-letter queue since the last such call. */
-    public Map<DroppedMessages.Cause, Long> takeDropped(String queue) {
-        QueueTable table = existing.get(queue);
-        return table == null ? Map.of() : table.takeDropped();
     }
 
     private QueueTable newTable(String queue) {

@@ -1,6 +1,7 @@
 package io.sinkron.machine.queue;
 
 import io.sinkron.Refusal;
+import io.sinkron.common.DeadLetters;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueAnswer.Moves.Move;
 import io.sinkron.spi.QueueOp;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The sequence of store operations that drops a queue, or purges it with the option to discard redriven messages.
  * <em>Redriven</em> messages are those that a redrive has reported as moved, but that still wait in this queue for
- * their target queue.
+ * their target queue. Dead letters that wait for the default dead-letter queue are treated like them.
  *
  * <p>Both requests begin with a <em>look</em>, which lists such messages. If there are any, a drop is refused, while a
  * purge removes them a page at a time and looks again. The drop or purge itself runs after a look has found none. The
@@ -45,6 +46,15 @@ final class Removal {
     }
 
     /**
+     * Whether a plain purge of a queue keeps a message that waits to leave it, and a drop is refused. A redrive has
+     * reported its messages as moved, and the default dead-letter queue keeps its messages when its source is removed.
+     */
+    static boolean spares(String queue, Move move) {
+        return !move.isDead()
+                || (move.to().equals(DeadLetters.queueOf(queue)) && !move.to().equals(queue));
+    }
+
+    /**
      * Returns the next operation to run. The step after it is a look, unless {@link #prepared} gets the answer and
      * chooses another step. The request thus starts over if an answer is lost, for example because the store fails.
      */
@@ -70,12 +80,13 @@ final class Removal {
         // A look can also list dead letters that wait for their dead-letter queue, but only if there is no redriven
         // message. Checking the first message is therefore enough.
         List<Move> moves = answer instanceof QueueAnswer.Moves page ? page.moves() : List.of();
-        if (moves.isEmpty() || moves.get(0).isDead()) {
+        if (moves.isEmpty() || !spares(queue, moves.get(0))) {
             next = last;
         } else if (last instanceof QueueOp.Drop) {
             return Optional.of(new Refusal.BadRequest(
                     "queue",
-                    "queue '" + queue + "' can't be dropped while redriven messages wait there for '"
+                    "queue '" + queue + "' can't be dropped while "
+                            + (moves.get(0).isDead() ? "dead letters" : "redriven messages") + " wait there for '"
                             + moves.get(0).to()
                             + "': let them arrive, or purge it with the option that discards redriven messages"));
         } else {

@@ -9,7 +9,6 @@ import io.sinkron.common.Command.CommandId;
 import io.sinkron.common.InvariantViolation;
 import io.sinkron.lock.LockOwner;
 import io.sinkron.machine.lock.LockAnswer;
-import io.sinkron.machine.queue.DroppedMessages;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.node.Outputs;
@@ -21,7 +20,6 @@ import io.sinkron.node.relay.ServedClients;
 import io.sinkron.node.state.StateBudget;
 import io.sinkron.node.state.StateSink;
 import io.sinkron.node.stores.Services;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -38,7 +36,6 @@ final class LocalEffects implements StateSink {
     private final LeaderDuties duties;
     private final ServedClients clients;
     private final Outputs outputs;
-    private final DroppedMessages dropped = new DroppedMessages();
     private boolean isPublishingLocks;
     private long now;
 
@@ -185,14 +182,6 @@ final class LocalEffects implements StateSink {
     public void noteworthy(NodeEvent event) {
         if (services.isServing() || duties.isOnDuty()) {
             outputs.publish(event);
-        }
-    }
-
-    @Override
-    public void dropped(String queue, Map<DroppedMessages.Cause, Long> counts, long stampMillis) {
-        // A node that replays its log after a start has nothing new to tell.
-        if (services.isServing() || duties.isOnDuty()) {
-            outputs.happened(dropped.add(queue, counts, stampMillis));
         }
     }
 }

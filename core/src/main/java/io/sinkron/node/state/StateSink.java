@@ -6,9 +6,7 @@ import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.View;
 import io.sinkron.common.Command.CommandId;
 import io.sinkron.lock.LockOwner;
-import io.sinkron.machine.queue.DroppedMessages;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
-import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -76,7 +74,4 @@ public interface StateSink {
 
     /** An event has occurred that should be logged for operators. */
     default void noteworthy(NodeEvent event) {}
-
-    /** A queue without a dead-letter queue has dropped messages. {@code stampMillis} is the cluster time. */
-    default void dropped(String queue, Map<DroppedMessages.Cause, Long> counts, long stampMillis) {}
 }

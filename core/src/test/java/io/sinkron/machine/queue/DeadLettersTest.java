@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
 import io.sinkron.Refusal;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.common.Limits;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.QueueSettings;
@@ -13,6 +14,7 @@ import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueAnswer.Delivery;
 import io.sinkron.spi.QueueOp;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -131,16 +133,69 @@ class DeadLettersTest extends BrokerScenario {
     }
 
     @Test
-    void waitingDeadLettersKeepTheirTargetWhenTheSettingIsRemoved() {
+    void waitingDeadLettersGoToTheDefaultQueueWhenTheSettingIsRemoved() {
         configure("dlq", 0, null, 1);
         configure("jobs", 1, "dlq", 0);
         enqueue("jobs", 2);
         failAll("jobs");
         configure("jobs", 1, null, 0);
-        assertEquals(List.of(0L, 1L, 1L), counts("jobs"));
-        configure("dlq", 0, null, 0);
         cluster.runFor(LONG);
-        assertEquals(List.of(2L, 0L, 0L), counts("dlq"));
+        assertEquals(List.of(0L, 0L, 0L), counts("jobs"));
+        assertEquals(List.of(1L, 0L, 0L), counts("dlq"));
+        assertEquals(List.of(1L, 0L, 0L), counts("sinkron:dead:jobs"));
+    }
+
+    @Test
+    void aNewOwnerNamesTheDefaultQueueBeforeItEndsADelivery() {
+        QueueOp unnamed = new QueueOp.Configure(QueueSettings.defaults().maxDeliveries(1));
+        QueueOp send = ((QueueRequest.Operate) enqueue("stored by an earlier release")).operation();
+        QueueOp receive = new QueueOp.Receive(1, 1_000, "", Bytes.utf8("0123456789abcdef"), QueueOp.Receive.Kind.PLAIN);
+        cluster.store.execute("jobs", 1, List.of(new QueueOp.Claim(), unnamed, send, receive), cluster.storeMillis());
+        cluster.runFor(LONG);
+        assertEquals(0, failAll("jobs"));
+        cluster.runFor(LONG);
+        assertEquals(List.of(1L, 0L, 0L), counts("sinkron:dead:jobs"));
+        assertEquals(1, describe("jobs").counted().settings().maxDeliveries());
+    }
+
+    @Test
+    void theFirstSendTakesOneCallOfTheStoreAndAnExistingQueueNoFurtherStep() {
+        List<String> done = new ArrayList<>();
+        cluster.witnesses.add((queue, op, answer) -> done.add(op.getClass().getSimpleName()));
+        enqueue("jobs", 1);
+        assertEquals(List.of("Claim", "Enqueue", "Stats"), done);
+        assertEquals(1, cluster.storeCalls.get("jobs by " + cluster.ownerOf("jobs").id));
+        describe("jobs");
+
+        done.clear();
+        enqueue("jobs", 1);
+        String receipt =
+                deliveries(cluster.await(other, "jobs", dequeue(1, 0))).get(0).receipt();
+        cluster.await(other, "jobs", operate(new QueueOp.Ack(List.of(receipt), false)));
+        done.removeIf("Settle"::equals);
+        assertEquals(List.of("Enqueue", "Receive", "Ack"), done);
+    }
+
+    @Test
+    void aDefaultQueueIsCreatedByItsFirstDeadLetterAndNotByAnOlderClient() {
+        configure("jobs", 1, null, 2);
+        assertInstanceOf(QueueAnswer.Done.class, cluster.await(other, "sinkron:dead:jobs", QueueRequest.create()));
+        assertEquals(List.of("jobs"), cluster.store.names());
+        enqueue("jobs", 1);
+        failAll("jobs");
+        assertEquals(2, describe("sinkron:dead:jobs").counted().settings().maxLength());
+    }
+
+    @Test
+    void aDefaultQueueGetsItsBoundsInAFullClusterToo() {
+        configure("jobs", 1, null, 3);
+        enqueue("jobs", 3);
+        cluster.store.raiseLevel(FeatureLevel.V5);
+        cluster.store.fullAt(1);
+        failAll("jobs");
+        cluster.runFor(LONG);
+        assertEquals(List.of(3L, 0L, 0L), counts("sinkron:dead:jobs"));
+        assertEquals(3, describe("sinkron:dead:jobs").counted().settings().maxLength());
     }
 
     @Test

@@ -271,11 +271,13 @@ class QueueBrokerFailuresTest extends BrokerScenario {
         long local = growing.call(old, queue, dequeue(1, 20_000), 25_000);
         growing.runFor(20);
         growing.installEverywhere(growing.viewOf(2, "n1", "n2", "n3"));
+        growing.witnesses.add((q, op, answer) -> System.out.println("DEBUG " + op.getClass().getSimpleName() + " " + (op instanceof QueueOp.Receive r ? r.max() + " " + answer : "")));
         int before = growing.storeCalls.get(queue + " by " + old.id);
         growing.await(bystander, queue, enqueue("a", "b"));
         growing.runFor(50);
-        assertEquals(List.of("a"), bodies(bystander.ended.get(remote)));
-        assertEquals(List.of("b"), bodies(old.ended.get(local)));
+        // The former owner's own consumer reaches the new owner first, because the other one is sent back to its node.
+        assertEquals(List.of("a"), bodies(old.ended.get(local)));
+        assertEquals(List.of("b"), bodies(bystander.ended.get(remote)));
         growing.runFor(60_000);
         assertEquals(before, growing.storeCalls.get(queue + " by " + old.id));
     }

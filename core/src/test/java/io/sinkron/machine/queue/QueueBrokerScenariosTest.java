@@ -417,6 +417,7 @@ class QueueBrokerScenariosTest extends BrokerScenario {
     @Test
     void aBatchIsGroupedByKindButNoRequestPassesAPurge() {
         cluster.await(owner, "q", enqueue("old"));
+        describe("q"); // names the dead-letter queue
         List<String> done = new ArrayList<>();
         cluster.witnesses.add((queue, op, answer) -> {
             if (!(op instanceof QueueOp.Settle)) {

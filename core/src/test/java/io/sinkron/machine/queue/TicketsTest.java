@@ -52,6 +52,7 @@ class TicketsTest extends BrokerScenario {
     @Test
     void aTicketCostsOneReadOfTheStore() {
         cluster.await(owner, "q", enqueue("first"));
+        describe("q"); // names the dead-letter queue
         List<QueueOp> operations = new ArrayList<>();
         cluster.witnesses.add((queue, operation, answer) -> operations.add(operation));
         drawsHigher(other);

@@ -20,7 +20,7 @@ class ShopIT {
         return Path.of("target", "boot" + boot, "shop", "target", "shop.jar").toString();
     }
 
-    private static Child redis(String port, Path directory) {
+    static Child redis(String port, Path directory) {
         try {
             return new Child(List.of(
                     "redis-server",

@@ -47,7 +47,7 @@ async function redrive(from, to, ids) {
 
 function explanation(queue) {
   const died = `${count(queue.dead, 'message')} died since the queue was created.`;
-  if (!queue.settings.dead_letter) return `${died} The queue has no dead-letter queue, so it drops them. Set its dead_letter to keep them.`;
+  if (!queue.settings.dead_letter) return died;
   return [`${died} These are the ones that are ready in `, h('code', {}, queue.settings.dead_letter), '.', queue.moving > 0 && ` ${count(queue.moving, 'message')} could not move yet.`];
 }
 

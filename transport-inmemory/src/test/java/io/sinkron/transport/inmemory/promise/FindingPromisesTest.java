@@ -287,27 +287,43 @@ class FindingPromisesTest {
     }
 
     @Test
-    void droppedMessagesAreCountedByQueueAndCauseUnlessThereIsADeadLetterQueue() {
+    void deadLettersInADefaultQueueAreReportedUntilTheyAreGone() {
         start();
         three.run(0, () -> {
-            queue(0).configure(QueueSettings.defaults().maxDeliveries(1).deadLetterQueue("dead"));
-            queue(0).send("kept");
+            queue(0).configure(QueueSettings.defaults().deadLetterQueue("dead"));
+            queue(0).send("expected");
             queue(0).receive(1, LONG).get(0).reject("bad");
         });
         three.pass(Duration.ofSeconds(1));
-        assertEquals(List.of(), cluster(0).findings());
+        assertEquals(List.of(), deadLetterFindings());
 
         three.run(0, () -> {
-            queue(0).configure(QueueSettings.defaults().maxDeliveries(1).visibilityTimeout(Duration.ofSeconds(1)));
-            List.of("rejected", "failed", "timed out").forEach(queue(0)::send);
-            queue(0).receive(1, LONG).get(0).reject("bad");
-            queue(0).receive(1, LONG).get(0).retry(Duration.ZERO);
-            assertEquals(1, queue(0).receive(1, LONG).size());
+            queue(0).configure(QueueSettings.defaults());
+            List.of("first", "second").forEach(queue(0)::send);
+            queue(0).receive(2, LONG).forEach(message -> message.reject("bad"));
         });
-        three.pass(Duration.ofSeconds(3));
-        assertEquals(
-                "the queue 'q' has dropped 3 messages for lack of a dead-letter queue: 1 rejected by a consumer, 2 failed as often as the queue allows",
-                awaitMessage(2, FindingCode.MESSAGES_DROPPED));
+        List<String> waiting = List.of("failed messages of the queue 'q' wait in 'sinkron:dead:q'");
+        three.pass(Duration.ofMinutes(16));
+        assertEquals(waiting, deadLetterFindings());
+
+        three.run(0, () -> three.node(0).queues().redrive("sinkron:dead:q", "q", 1));
+        three.pass(Duration.ofSeconds(1));
+        assertEquals(waiting, deadLetterFindings());
+        three.run(1, () -> three.node(1)
+                .queue("sinkron:dead:q", Codec.utf8())
+                .receive(1, LONG)
+                .get(0)
+                .ack());
+        three.pass(Duration.ofSeconds(1));
+        assertEquals(List.of(), deadLetterFindings());
+    }
+
+    private List<String> deadLetterFindings() {
+        return Stream.of(0, 1, 2)
+                .flatMap(node -> cluster(node).findings().stream())
+                .filter(FindingCode.DEAD_LETTERS::matches)
+                .map(Finding::message)
+                .toList();
     }
 
     @Test

@@ -47,7 +47,6 @@ public final class FindingInvariants implements WorldObserver {
 
     /** The codes that tell of a past event, and stay for up to 15 minutes after it. */
     private static final Set<String> OF_THE_PAST = Set.of(
-            "messages-dropped",
             "ids-forgotten",
             "queue-lost-writes",
             "cache-lost-writes",

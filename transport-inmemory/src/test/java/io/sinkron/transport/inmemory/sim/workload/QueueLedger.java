@@ -184,11 +184,11 @@ final class QueueLedger {
         }
     }
 
-    /** All queues are empty: whatever was acknowledged to its producer must have reached a consumer. */
+    /** All queues are empty: whatever was acknowledged to its producer must have been acknowledged by a consumer. */
     void nothingIsLost() {
         messages.forEach((body, message) -> Violation.check(
-                message.fate != Fate.STORED || !message.lent.isEmpty(),
+                message.fate != Fate.STORED || message.mayBeGone,
                 "Q1 an acknowledged message is not lost",
-                body + " was stored, never delivered, and no queue has it"));
+                body + " was stored, never acknowledged, and no queue has it"));
     }
 }

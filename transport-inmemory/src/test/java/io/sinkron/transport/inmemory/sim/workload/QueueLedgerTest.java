@@ -25,7 +25,9 @@ class QueueLedgerTest {
         ledger.sending(MESSAGE);
         ledger.stored(MESSAGE);
         broken("Q1", ledger::nothingIsLost);
-        deliver("id", 1, 2_000);
+        QueueLedger.Lent lent = deliver("id", 1, 2_000);
+        broken("Q1", ledger::nothingIsLost);
+        ledger.acking(lent);
         assertDoesNotThrow(ledger::nothingIsLost);
     }
 

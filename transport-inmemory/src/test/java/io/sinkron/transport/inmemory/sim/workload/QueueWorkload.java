@@ -1,6 +1,7 @@
 package io.sinkron.transport.inmemory.sim.workload;
 
 import io.sinkron.Bytes;
+import io.sinkron.common.DeadLetters;
 import io.sinkron.machine.queue.QueueReply;
 import io.sinkron.machine.queue.QueueRequest;
 import io.sinkron.node.Call;
@@ -41,14 +42,15 @@ public final class QueueWorkload implements Workload {
     private boolean draining;
     private boolean counting;
     private int openSends;
-    private int configured;
+    private int unconfigured;
     private long sent;
 
     /**
      * @param producers how many producers
      * @param consumers how many consumers
      * @param queues how many queues they share
-     * @param deadLetters whether messages that fail three times move to another queue, which is consumed as well
+     * @param deadLetters whether messages that fail three times move to another queue, which is consumed as well.
+     *     The first queue names none, so it uses its default one
      */
     public QueueWorkload(int producers, int consumers, int queues, boolean deadLetters) {
         this(producers, consumers, queues, deadLetters, Pace.steady(1));
@@ -80,19 +82,23 @@ public final class QueueWorkload implements Workload {
         if (deadLetters) {
             names.add(DEAD_LETTERS);
         }
+        names.forEach(this::configure);
+        unconfigured = names.size();
+        if (deadLetters) {
+            names.add(DeadLetters.queueOf(names.get(0)));
+        }
         queues = List.copyOf(names);
-        queues.forEach(this::configure);
     }
 
-    /** Nothing is sent before the settings are there: with other ones a message may be dropped as dead. */
+    /** Nothing is sent before the settings are there: with other ones a message may move to a queue that nobody reads. */
     private void configure(String queue) {
         boolean source = deadLetters && !queue.equals(DEAD_LETTERS);
-        var settings = new QueueSettings(
-                1_000, source ? 3 : 0, source ? Optional.of(DEAD_LETTERS) : Optional.empty(), 0, 0, 86_400_000, 0);
+        Optional<String> target = Optional.of(DEAD_LETTERS).filter(name -> source && !queue.equals("q0"));
+        var settings = new QueueSettings(1_000, source ? 3 : 0, target, 0, 0, 86_400_000, 0);
         attempt(queue, new QueueRequest.Operate(new QueueOp.Configure(settings)), 1, outcome -> {
             if (!(outcome.answer() instanceof QueueAnswer.Configured)) {
                 environment.after(200 * MILLI, () -> configure(queue));
-            } else if (++configured == queues.size()) {
+            } else if (--unconfigured == 0) {
                 begin();
             }
         });
@@ -207,7 +213,8 @@ public final class QueueWorkload implements Workload {
             ack(lent);
         } else if (choice < 0.75) {
             lent.mayEndAnyTime();
-            var nack = new QueueOp.Nack(List.of(lent.receipt()), random.nextLong(500), false, "no reason");
+            boolean isRejected = deadLetters && choice < 0.68 && queues.indexOf(lent.queue()) < queueCount;
+            var nack = new QueueOp.Nack(List.of(lent.receipt()), random.nextLong(500), isRejected, "no reason");
             attempt(lent.queue(), new QueueRequest.Operate(nack), 2, outcome -> environment.mark("message given back"));
         } else if (choice < 0.85) {
             // Longer or shorter than before: until when it stays away is not followed any further.
@@ -264,6 +271,8 @@ public final class QueueWorkload implements Workload {
                     && described.counted().ready() == 0
                     && described.counted().delayed() == 0
                     && described.counted().inFlight() == 0) {
+                empty.add(queue);
+            } else if (outcome.answer() instanceof QueueAnswer.NoSuchQueue && DeadLetters.isDefaultQueue(queue)) {
                 empty.add(queue);
             }
             environment.after(200 * MILLI, () -> counting = false);

@@ -1,0 +1,127 @@
+package io.sinkron;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.common.DeadLetters;
+import io.sinkron.common.Limits;
+import io.sinkron.common.Rights;
+import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.PurgeOptions;
+import io.sinkron.queue.QueueFullException;
+import io.sinkron.queue.QueueService;
+import io.sinkron.queue.QueueSettings;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** The dead-letter queue of a queue that names none. */
+@Timeout(60)
+class DefaultDeadLetterQueueTest {
+    private static final Duration PATIENCE = Duration.ofSeconds(20);
+    private static final String DEAD = "sinkron:dead:jobs";
+
+    private final Sinkron node = Sinkron.inMemory();
+    private final MessageQueue<String> jobs = queue("jobs");
+
+    @AfterEach
+    void close() {
+        node.close();
+    }
+
+    private MessageQueue<String> queue(String name) {
+        return node.queue(name, Codec.utf8());
+    }
+
+    private static void rejectNext(MessageQueue<String> queue) {
+        assertTrue(queue.receive(1, PATIENCE).get(0).reject("bad"));
+    }
+
+    private static void sendAndReject(MessageQueue<String> queue) {
+        queue.send("job");
+        rejectNext(queue);
+    }
+
+    private String next(String queue) {
+        return queue(queue).receive(1, PATIENCE).get(0).value();
+    }
+
+    private List<String> names() {
+        return node.queues().queues("", 10).queues().stream()
+                .map(QueueService.QueueStatus::queue)
+                .toList();
+    }
+
+    private void fillBoth() {
+        jobs.configure(QueueSettings.defaults().maxLength(1).maxBytes(1 << 20).retention(Duration.ofDays(1)));
+        sendAndReject(jobs);
+        while (jobs.stats().leaving() > 0) {
+            Thread.onSpinWait();
+        }
+        sendAndReject(jobs);
+    }
+
+    @Test
+    void itInheritsTheBoundsAndSendersAreRefusedWhenBothAreFull() {
+        fillBoth();
+        assertThrows(QueueFullException.class, () -> jobs.send("third"));
+        assertEquals(
+                jobs.stats().settings().deadLetterQueue("sinkron:dead:" + DEAD),
+                queue(DEAD).stats().settings());
+    }
+
+    @Test
+    void purgeAndDropOfTheSourceRemoveNoDeadLetterUnasked() {
+        fillBoth();
+        assertEquals(0, node.queues().purge("jobs"));
+        String why = assertThrows(BadRequestException.class, () -> node.queues().drop("jobs"))
+                .getMessage();
+        assertTrue(why.contains("dead letters wait there for '" + DEAD + "'"), why);
+        assertEquals(1, jobs.stats().leaving());
+
+        assertEquals(1, node.queues().purge("jobs", PurgeOptions.defaults().discardRedriven(true)));
+        node.queues().drop("jobs");
+        assertEquals(List.of(DEAD), names());
+        assertEquals("job", next(DEAD));
+    }
+
+    @Test
+    void aDeadLetterThatKeepsFailingEndsInTheSecondQueue() {
+        String last = "sinkron:dead:" + DEAD;
+        sendAndReject(jobs);
+        rejectNext(queue(DEAD));
+        rejectNext(queue(last));
+        assertEquals(List.of("jobs", DEAD, last), names());
+        assertEquals(1, queue(last).stats().leaving());
+
+        queue(last).reconfigure(settings -> settings.maxDeliveries(5));
+        queue(last).reconfigure(settings -> settings.deadLetterQueue("rescued"));
+        assertEquals("job", next("rescued"));
+    }
+
+    @Test
+    void theLongestNamesHaveQueuesOfTheirOwn() {
+        String name = "é".repeat(Limits.MAX_NAME_BYTES / 2 - 1);
+        sendAndReject(queue(name + "a"));
+        String dead = queue(name + "a").stats().settings().deadLetter().orElseThrow();
+        assertEquals("job", next(dead));
+        assertNotEquals(dead, DeadLetters.queueOf(name + "b"));
+    }
+
+    @Test
+    void theRightToAQueueCoversItsDeadLettersAndNoOthers() {
+        String longest = "x".repeat(Limits.MAX_NAME_BYTES);
+        Rights rights = Rights.parse(List.of("service/billing", "use/s*", "send/mails", "use/sinkron:dead:audit"));
+        for (String source : List.of("billing:bills", "sales", "sinkron:dead:sales", "audit")) {
+            assertTrue(rights.mayUse(DeadLetters.queueOf(source)), source);
+        }
+        for (String source : List.of("orders", "mails", longest)) {
+            assertFalse(rights.mayUse(DeadLetters.queueOf(source)), source);
+        }
+    }
+}
