@@ -271,7 +271,6 @@ class QueueBrokerFailuresTest extends BrokerScenario {
         long local = growing.call(old, queue, dequeue(1, 20_000), 25_000);
         growing.runFor(20);
         growing.installEverywhere(growing.viewOf(2, "n1", "n2", "n3"));
-        growing.witnesses.add((q, op, answer) -> System.out.println("DEBUG " + op.getClass().getSimpleName() + " " + (op instanceof QueueOp.Receive r ? r.max() + " " + answer : "")));
         int before = growing.storeCalls.get(queue + " by " + old.id);
         growing.await(bystander, queue, enqueue("a", "b"));
         growing.runFor(50);
