@@ -32,7 +32,7 @@ groups:
         annotations:
           summary: "No node serves {{ $labels.service }}"
           description: Run `sinkron cluster check`, which says why and what to do.
-      # The next five rules cover all findings. The page Troubleshooting of the manual explains each code.
+      # The next six rules cover all findings. The page Troubleshooting of the manual explains each code.
       - alert: SinkronNotReady
         expr: sinkron_findings{severity="critical"} > 0
         for: 1m
@@ -48,12 +48,19 @@ groups:
           summary: "Work is refused or was lost: {{ $labels.code }}"
           description: Run `sinkron cluster check`, which says where, why and what to do.
       - alert: SinkronWarning
-        expr: count by (code) (sinkron_findings{severity="warning", code!~"no-failure-tolerated|state-filling"} > 0)
+        expr: count by (code) (sinkron_findings{severity="warning", code!~"no-failure-tolerated|state-filling|dead-letters"} > 0)
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Something needs attention: {{ $labels.code }}"
           description: Run `sinkron cluster check`, which says where, why and what to do.
+      - alert: SinkronDeadLettersWait
+        expr: max(sinkron_findings{code="dead-letters"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Failed messages wait in a default dead-letter queue
+          description: Run `sinkron cluster check`, which names the queue. Fix the cause, and redrive or purge the messages.
       - alert: SinkronNoSpareVoter
         expr: max(sinkron_findings{code="no-failure-tolerated"}) > 0
         for: 5m

@@ -66,6 +66,16 @@ tests:
         exp_samples:
           - {labels: '{alertname="SinkronNodeDown", severity="warning"}', value: 1}
           - {labels: '{alertname="SinkronNoSpareVoter", severity="warning"}', value: 1}
+  - name: dead letters wait
+    interval: 15s
+    input_series:
+      - {series: 'up{job="sinkron", instance="n1"}', values: 1x60}
+      - {series: 'sinkron_findings{instance="n1", code="dead-letters", severity="warning"}', values: 1x60}
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 14m
+        exp_samples:
+          - {labels: '{alertname="SinkronDeadLettersWait", severity="warning"}', value: 1}
   - name: Redis is away
     interval: 15s
     input_series:

@@ -28,7 +28,7 @@ public final class PurgeOptions {
 
     /**
      * Sets whether the purge also removes the redriven messages that still wait in the queue, whatever their targets
-     * are. Use it after a mistaken redrive. If a redrive is stuck on a message that is too
+     * are, and the dead letters that wait for room in the default dead-letter queue. Use it after a mistaken redrive. If a redrive is stuck on a message that is too
      * large for the target, raise the target's {@code maxBytes} instead, because this option would also remove the
      * messages that wait behind the large one.
      *

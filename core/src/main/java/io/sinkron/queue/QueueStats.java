@@ -11,7 +11,7 @@ import java.time.Duration;
  * @param delayed messages that are hidden until their delay is over
  * @param inFlight messages that were delivered and aren't settled
  * @param leaving messages on their way to another queue; they count as dead or removed already
- * @param dead messages that became dead letters or were dropped as such, since the queue was created
+ * @param dead messages that became dead letters since the queue was created
  * @param enqueued messages that were sent since the queue was created
  * @param acked messages that were acknowledged since then
  * @param removed messages that have left in another way since then: expired, cancelled, purged, or redriven to another queue

@@ -45,7 +45,7 @@ final class TaggedMeters {
     private static final Family DEAD = gauge(
             "queue.dead.messages",
             null,
-            "Messages dead-lettered, or dropped for lack of a dead-letter queue, since the queue was created");
+            "Messages dead-lettered since the queue was created");
     private static final Family KIND = gauge("state.kind", "bytes", "Heap that the replicated state occupies, by kind");
     private static final Family LARGEST =
             gauge("state.largest", "bytes", "Heap that the largest queues and caches occupy in the replicated state");

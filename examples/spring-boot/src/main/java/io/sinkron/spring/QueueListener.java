@@ -43,7 +43,7 @@ import org.springframework.messaging.handler.annotation.Headers;
  * locks or caching. A listener that would run without them fails the start.
  *
  * <p>A message that doesn't decode to the value, or lacks a required header, goes at once to the dead-letter queue
- * that the properties name. Without one it counts as a failure, because another version of the application may
+ * that the properties name. If they name none, it is retried first like any failure, because another version of the application may
  * be able to read it.
  *
  * <p>All string attributes accept placeholders and <code>#{…}</code> expressions. An empty string keeps the default of
@@ -65,7 +65,7 @@ public @interface QueueListener {
 
     /**
      * Names the exceptions for which a retry is pointless. If the method throws one, directly or as a cause, the
-     * message goes to the dead-letter queue immediately. A queue without a dead-letter queue drops the message.
+     * message goes to the dead-letter queue immediately.
      *
      * @return the exception classes; their subclasses match too
      */

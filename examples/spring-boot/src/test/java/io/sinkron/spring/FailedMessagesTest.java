@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.springframework.messaging.handler.annotation.Header;
 
 /** Lets listeners fail in every way, in both stores and without any setting, and finds the messages afterwards. */
 @Tag("slow")

@@ -45,8 +45,9 @@ public final class FindingInvariants implements WorldObserver {
             "overloaded",
             "takeover-delayed");
 
-    /** The codes that tell of a past event, and stay for up to 15 minutes after it. */
+    /** The codes that tell of a past event, and stay for up to 15 minutes after it, or until an operator acts. */
     private static final Set<String> OF_THE_PAST = Set.of(
+            "dead-letters",
             "ids-forgotten",
             "queue-lost-writes",
             "cache-lost-writes",
