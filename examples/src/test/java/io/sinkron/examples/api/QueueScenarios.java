@@ -118,7 +118,7 @@ final class QueueScenarios extends ContractScenarios {
         assertEquals(put.body(), stats(queue).path("settings"));
         Answer defaults = any().call("PUT", "/queues/" + queue).is(200);
         assertEquals(30000, defaults.integer("visibility_timeout_ms"));
-        assertTrue(defaults.body().path("dead_letter").isNull());
+        assertEquals("sinkron:dead:" + queue, defaults.text("dead_letter"));
         any().call("PUT", "/queues/" + queue, "{'dead_letter':null}").is(200);
         assertTrue(any().call("GET", "/queues")
                 .is(200)

@@ -150,8 +150,8 @@ class ClientCommandsTest {
                         "failed"));
         assertEquals(0, run("queue", "configure", "outbox", "--dedup-window-ms", "60000", "--dead-letter", ""));
         assertEquals(
-                "{\"visibility_timeout_ms\":30000,\"max_deliveries\":16,\"dead_letter\":null,\"max_length\":7,"
-                        + "\"retention_ms\":0,\"dedup_window_ms\":60000,\"max_bytes\":9000}",
+                "{\"visibility_timeout_ms\":30000,\"max_deliveries\":16,\"dead_letter\":\"sinkron:dead:outbox\","
+                        + "\"max_length\":7,\"retention_ms\":0,\"dedup_window_ms\":60000,\"max_bytes\":9000}",
                 out.strip());
         assertEquals(1, run("queue", "configure", "outbox", "--dedup-window-ms", "999"));
         assertTrue(err.contains("dedup_window_ms") && err.contains("1000"), err);

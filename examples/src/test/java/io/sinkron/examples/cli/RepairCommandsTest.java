@@ -206,6 +206,18 @@ class RepairCommandsTest {
     }
 
     @Test
+    void theDefaultDeadLetterQueueIsFoundAndRedrivenWithoutATarget() throws Exception {
+        MessageQueue<String> sms = node.queue("sms", Codec.utf8());
+        sms.send("hello");
+        sms.receive(1, Duration.ZERO).get(0).reject("bounced");
+        awaitEndOf(() -> json("queue stats sms").path("moving").asInt() > 0);
+        String dead = json("queue stats sms").at("/settings/dead_letter").asText();
+        assertPrints("queue redrive " + dead, "Redrove 1 message from 'sinkron:dead:sms' to 'sms'.");
+        assertEquals("hello", sms.receive(1, Duration.ofSeconds(20)).get(0).value());
+        List.of("sms", dead).forEach(node.queues()::drop);
+    }
+
+    @Test
     void deadLettersAreFoundRedrivenAndPurged() throws Exception {
         MessageQueue<String> mails = node.queue("mails", Codec.utf8());
         mails.configure(QueueSettings.defaults().deadLetterQueue("mails-dead"));
@@ -216,7 +228,7 @@ class RepairCommandsTest {
                 List.of(
                         "QUEUE +READY +DELAYED +IN-FLIGHT +DEAD +OLDEST +PAUSED +DEAD-LETTER-QUEUE",
                         "mails +0 +0 +0 +4 +- +no +mails-dead",
-                        "mails-dead +4 +0 +0 +0 +\\S+ +no +-"),
+                        "mails-dead +4 +0 +0 +0 +\\S+ +no +sinkron:dead:mails-dead"),
                 run(0, "queue list").lines().limit(3).toList());
         assertPrints("queue stats mails", "queue +mails", ">> numbers >>", "dead_letter +mails-dead", ">> settings >>");
         assertPrints(
@@ -265,7 +277,7 @@ class RepairCommandsTest {
         assertTrue(run(1, "queue drop old/exports").contains("no-such-queue"));
 
         queue.send("new");
-        assertEquals(QueueSettings.defaults(), queue.stats().settings());
+        assertEquals(QueueSettings.defaults().deadLetterQueue("sinkron:dead:old/exports"), queue.stats().settings());
         assertEquals(1, json("queue drop old/exports").path("ready").asInt());
     }
 

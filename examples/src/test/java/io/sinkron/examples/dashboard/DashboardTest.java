@@ -178,7 +178,7 @@ class DashboardTest {
         browser.click(".use a", "orders");
         browser.awaitText(".queue h2", "orders");
         browser.click(".stage.dead", "dead");
-        browser.awaitText("#details", "has no dead-letter queue");
+        browser.awaitText("#details", "sinkron:dead:orders");
     }
 
     @Test

@@ -242,6 +242,14 @@ final class Contents {
                 .noneMatch(queue -> queue.queue().endsWith("dropped")));
     }
 
+    /** An owner of release 2.0.0 or later adds the default dead-letter queue to settings that name none. */
+    private void assertSettings(String name, QueueSettings expected) {
+        QueueSettings found = queue(name).stats().settings();
+        if (!found.equals(expected)) {
+            assertEquals(expected.deadLetterQueue("sinkron:dead:" + prefix + name), found);
+        }
+    }
+
     private MessageQueue<String> queue(String name) {
         return node.queue(prefix + name, Codec.utf8());
     }
@@ -292,7 +300,7 @@ final class Contents {
     private void checkSecondLevel() {
         assertFalse(node.locks().runOnce(prefix + "job", number("tick"), lock -> {}));
         assertTrue(node.locks().runOnce(prefix + "job", number("tick") + 1, lock -> {}));
-        assertEquals(WINDOW, queue("window").stats().settings());
+        assertSettings("window", WINDOW);
         assertEquals(fact("in window"), queue("window").send(Message.of("again").deduplicationId("d")));
     }
 
@@ -323,7 +331,7 @@ final class Contents {
         assertTrue(timeout.contains("the importer"), timeout);
 
         MessageQueue<String> waiting = queue("waiting");
-        assertEquals(SETTINGS.maxBytes(MAX_BYTES), waiting.stats().settings());
+        assertSettings("waiting", SETTINGS.maxBytes(MAX_BYTES));
         assertThrows(QueueFullException.class, () -> waiting.send("x".repeat(9_500)));
         assertEquals(List.of(), waiting.receive(1, Duration.ZERO));
         assertTrue(waiting.reschedule(fact("postponed"), Duration.ZERO));

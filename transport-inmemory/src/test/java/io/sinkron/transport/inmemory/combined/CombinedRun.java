@@ -2,6 +2,7 @@ package io.sinkron.transport.inmemory.combined;
 
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
+import io.sinkron.common.DeadLetters;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.QueueStats;
@@ -223,15 +224,17 @@ final class CombinedRun {
                 return;
             }
             changed = isStuck ? shop.now() : changed;
-            if (stats(Shop.FAILED).ready() > 0) {
-                operator.redrive(Shop.FAILED, Shop.WORK_QUEUES.get(0), 0);
+            for (String queue : allQueues()) {
+                if (!Shop.WORK_QUEUES.contains(queue) && stats(queue).ready() > 0) {
+                    operator.redrive(queue, Shop.WORK_QUEUES.get(0), 0);
+                }
             }
             shop.cluster.pass(LOOK);
         }
         for (Job job : shop.jobs) {
             shop.check(
                     Rule.NOTHING_IS_LOST,
-                    job.isDone || job.mayBeGone || operator.mayHaveDiedOrExpired(job),
+                    job.isDone || job.mayBeGone || operator.mayHaveExpired(job),
                     () -> job + " was never handled");
         }
         for (String queue : Shop.WORK_QUEUES) {
@@ -249,7 +252,7 @@ final class CombinedRun {
                 .flatMap(List::stream)
                 .filter(FindingCode.MESSAGES_STUCK::matches)
                 .toList();
-        for (String queue : Shop.QUEUES) {
+        for (String queue : allQueues()) {
             shop.check(
                     Rule.STUCK_MESSAGES_ARE_REPORTED,
                     (stats(queue).leaving() > 0)
@@ -262,7 +265,8 @@ final class CombinedRun {
                 .findFirst();
         hopeless.ifPresent(queue -> {
             operator.purge(queue);
-            if (operator.hasRedrivenFrom(queue) && stats(queue).leaving() > 0) {
+            boolean hasDefault = stats(queue).settings().deadLetter().filter(DeadLetters::isDefaultQueue).isPresent();
+            if ((hasDefault || operator.hasRedrivenFrom(queue)) && stats(queue).leaving() > 0) {
                 operator.discardRedriven(queue);
             }
             shop.check(
@@ -273,16 +277,23 @@ final class CombinedRun {
         return hopeless.isPresent();
     }
 
+    /** Returns the shop's queues, and the default dead-letter queues that have come into being. */
+    private List<String> allQueues() {
+        return shop.administer(queues -> queues.queues("", 10)).queues().stream()
+                .map(status -> status.queue())
+                .toList();
+    }
+
     private QueueStats stats(String queue) {
         return shop.ask(queue, MessageQueue::stats);
     }
 
     /** A message that moves between two looks could be missed, so the queues count as empty only in two rounds. */
     private List<QueueStats> allStats() {
-        List<QueueStats> first = Shop.QUEUES.stream().map(this::stats).toList();
+        List<QueueStats> first = allQueues().stream().map(this::stats).toList();
         return first.stream().anyMatch(stats -> size(stats) > 0)
                 ? first
-                : Shop.QUEUES.stream().map(this::stats).toList();
+                : allQueues().stream().map(this::stats).toList();
     }
 
     private static long size(QueueStats stats) {

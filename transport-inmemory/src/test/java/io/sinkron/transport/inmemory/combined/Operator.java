@@ -2,6 +2,7 @@ package io.sinkron.transport.inmemory.combined;
 
 import io.sinkron.BadRequestException;
 import io.sinkron.CallOptions;
+import io.sinkron.common.DeadLetters;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.NoSuchQueueException;
@@ -51,8 +52,7 @@ final class Operator {
         // Rarely the dead-letter queues form a circle.
         String other = !name.equals(Shop.FAILED) ? Shop.FAILED : draws.chance(0.1) ? shop.anyWorkQueue() : "";
         QueueSettings settings = draws.settings(other);
-        mayLoseMoved |= settings.retentionMillis() > 0
-                || (!name.equals(Shop.FAILED) && settings.deadLetter().isEmpty());
+        mayLoseMoved |= settings.retentionMillis() > 0;
         return settings;
     }
 
@@ -78,12 +78,13 @@ final class Operator {
     }
 
     private void configured(String name, QueueSettings settings) {
-        shop.settings.put(name, settings);
+        String fallback = DeadLetters.queueOf(name);
+        shop.settings.put(name, settings.deadLetterQueue(settings.deadLetter().orElse(fallback)));
         if (settings.retentionMillis() > 0) {
-            expiring.add(name);
+            expiring.addAll(List.of(name, fallback));
         }
         senders.forgetIds(name);
-        settings.deadLetter().ifPresent(other -> {
+        settings.deadLetter().filter(other -> !other.equals(fallback)).ifPresent(other -> {
             try {
                 shop.ask(other, MessageQueue::stats);
             } catch (NoSuchQueueException absent) {
@@ -191,14 +192,12 @@ final class Operator {
         } catch (BadRequestException refused) {
             expected.forEach(job -> job.mayBeGone = false);
             shop.pausedSince.compute(name, (queue, none) -> paused);
-            boolean namesTarget = targets.getOrDefault(name, Set.of()).stream()
+            boolean namesTarget = Stream.concat(targets.getOrDefault(name, Set.of()).stream(), Stream.of(DeadLetters.queueOf(name)))
                     .anyMatch(to -> refused.getMessage().contains("'" + to + "'"));
             shop.check(Rule.DROPS_ARE_REFUSED_WITH_REASON, leaving > 0 && namesTarget, refused::getMessage);
             return;
         }
         emptied(name);
-        // A move may create the queue again, with the default settings.
-        mayLoseMoved = true;
         configure(name);
     }
 
@@ -284,8 +283,8 @@ final class Operator {
         return targets.containsKey(name);
     }
 
-    /** Whether the settings of a queue may have ended a message that has failed or moved. */
-    boolean mayHaveDiedOrExpired(Job job) {
+    /** Whether the settings of a queue may have let a message expire that has failed or moved. */
+    boolean mayHaveExpired(Job job) {
         return job.redrivenTo.isEmpty() ? job.mayHaveMoved && mayLoseMoved : expiring.contains(job.redrivenTo);
     }
 }

@@ -12,13 +12,13 @@ enum Rule {
     STUCK_MESSAGES_ARE_REPORTED,
     /** A purge removes the dead letters that can't move, and with its option the redriven messages too. */
     STUCK_MESSAGES_CAN_BE_PURGED,
-    /** A drop is refused only for redriven messages, and names their target. */
+    /** A drop is refused only for redriven messages and dead letters for the default queue, and names their target. */
     DROPS_ARE_REFUSED_WITH_REASON,
     /** A version doesn't begin after a later one of its key was sent. */
     OLD_VERSIONS_ARE_REPLACED,
     /** The messages of a group begin one at a time, in the order of their sends. */
     GROUPS_KEEP_THEIR_ORDER,
-    /** A message that was reported as stored or moved ends handled, dead or expired, unless a call asked to remove it. */
+    /** A message that was reported as stored or moved ends handled or expired, unless a call asked to remove it. */
     NOTHING_IS_LOST,
     /** A message doesn't begin early, while its queue is paused, or after its ack, cancellation or purge. */
     NOTHING_BEGINS_WRONGLY,
