@@ -10,6 +10,7 @@ import io.sinkron.examples.testkit.Program;
 import io.sinkron.examples.testkit.Release;
 import io.sinkron.queue.PurgeOptions;
 import java.io.File;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -73,12 +74,20 @@ class MixedClientsTest {
         for (String name : List.of("ClientTour.java", "Contents.java")) {
             String source = release.commit() + ":examples/src/test/java/io/sinkron/examples/release/" + name;
             Process git = new ProcessBuilder("git", "show", source).start();
-            Files.copy(git.getInputStream(), releasedTour.resolve(name));
+            String code = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+            Files.writeString(releasedTour.resolve(name), expectingDefaultDeadLetterQueues(code));
             assertEquals(0, git.waitFor(), () -> "git can't show " + source);
             javac.add(releasedTour.resolve(name).toString());
         }
         assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, javac.toArray(String[]::new)));
         return classPath;
+    }
+
+    /** The tours before 2.0.0 expect that a queue which names no dead-letter queue reports none. */
+    private static String expectingDefaultDeadLetterQueues(String code) {
+        String named = ".deadLetterQueue(\"sinkron:dead:\" + prefix + \"%s\"), ";
+        return code.replace("assertEquals(WINDOW, ", "assertEquals(WINDOW" + named.formatted("window"))
+                .replace("(MAX_BYTES), waiting.stats()", "(MAX_BYTES)" + named.formatted("waiting") + "waiting.stats()");
     }
 
     /** Returns the last line of a {@link ClientTour}, which names the cluster's level and the clients' code. */
