@@ -369,12 +369,13 @@ final class SimulationRun {
 
     /**
      * Returns the network delay of a cache write whose home is the slowest member: a round trip to the home, and one
-     * from there to the second slowest. Only members that hold a lease count, because the others must leave the view.
+     * from there to the second slowest. Only members that are still in the view count. The lease of a slow member can
+     * lapse and return several times a second, so it says nothing at one instant.
      */
     private long slowWriteNanos() {
         List<Long> delays = nodes.stream()
                 .filter(node -> node.machine()
-                        .filter(machine -> machine.status().leaseEndNanos() - node.localNanos() > 0)
+                        .filter(machine -> machine.status().active().member(node.id()).isPresent())
                         .isPresent())
                 .map(node -> world.network().slownessNanos(node.id()))
                 .sorted(Comparator.reverseOrder())
