@@ -54,7 +54,9 @@ class DeadLetterHeapTest {
         Path directory = Path.of(arguments[0]);
         int sent = fillAndReject(directory);
         try (Sinkron node = start(directory)) {
-            assertEquals(sent, node.queue("sinkron:dead:orders", Codec.utf8()).stats().ready());
+            assertEquals(
+                    sent,
+                    node.queue("sinkron:dead:orders", Codec.utf8()).stats().ready());
             assertWithinLimits(node);
         }
     }

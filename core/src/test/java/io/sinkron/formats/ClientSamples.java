@@ -126,7 +126,13 @@ public final class ClientSamples {
         samples.with(
                 Finding.class,
                 FindingCode.REDIS_AWAY.finding("away").withAction("Act."),
-                new Finding("messages-dropped", Finding.Severity.ERROR, Set.of(ServiceKind.QUEUES), "q", "dropped", "Act."));
+                new Finding(
+                        "messages-dropped",
+                        Finding.Severity.ERROR,
+                        Set.of(ServiceKind.QUEUES),
+                        "q",
+                        "dropped",
+                        "Act."));
         samples.with(ClientMessage.Applied.class, new ClientMessage.Applied(1, new LockAnswer.Done()));
         samples.with(ClientMessage.Grants.class, new ClientMessage.Grants(Map.of("session", Map.of(1L, 2))));
         samples.with(

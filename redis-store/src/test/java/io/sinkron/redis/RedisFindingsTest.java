@@ -15,8 +15,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Finding;
 import io.sinkron.FindingCode;
-import io.sinkron.queue.QueueSettings;
-import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueStore;
 import java.time.Duration;

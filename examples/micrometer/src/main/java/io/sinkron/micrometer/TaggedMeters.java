@@ -42,10 +42,8 @@ final class TaggedMeters {
     private static final Family MESSAGES =
             gauge("queue.messages", null, "Messages in the queues that this member serves, by state");
     private static final Family AGE = gauge("queue.oldest.message.age", "seconds", "Age of the oldest message");
-    private static final Family DEAD = gauge(
-            "queue.dead.messages",
-            null,
-            "Messages dead-lettered since the queue was created");
+    private static final Family DEAD =
+            gauge("queue.dead.messages", null, "Messages dead-lettered since the queue was created");
     private static final Family KIND = gauge("state.kind", "bytes", "Heap that the replicated state occupies, by kind");
     private static final Family LARGEST =
             gauge("state.largest", "bytes", "Heap that the largest queues and caches occupy in the replicated state");

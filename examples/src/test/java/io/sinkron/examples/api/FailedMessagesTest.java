@@ -72,7 +72,8 @@ class FailedMessagesTest {
             for (String name : List.of("rejected", "retried")) {
                 queue(name).send("after the flush");
                 reject(queue(name));
-                assertEquals("after the flush", next(queue("sinkron:dead:" + name)).value());
+                assertEquals(
+                        "after the flush", next(queue("sinkron:dead:" + name)).value());
             }
         }
     }
@@ -144,8 +145,7 @@ class FailedMessagesTest {
         add("http-consumers-lost", (queue, name) -> {
             queue.configure(QueueSettings.defaults().maxDeliveries(1));
             for (int i = 0; i <= QueueSettings.EXTRA_DELIVERIES; i++) {
-                String session =
-                        api.call("POST", "/sessions").is(201).text("session");
+                String session = api.call("POST", "/sessions").is(201).text("session");
                 receipt(name, ",'session':'" + session + "'");
                 api.call("DELETE", "/sessions/" + session);
             }

@@ -277,7 +277,9 @@ class RepairCommandsTest {
         assertTrue(run(1, "queue drop old/exports").contains("no-such-queue"));
 
         queue.send("new");
-        assertEquals(QueueSettings.defaults().deadLetterQueue("sinkron:dead:old/exports"), queue.stats().settings());
+        assertEquals(
+                QueueSettings.defaults().deadLetterQueue("sinkron:dead:old/exports"),
+                queue.stats().settings());
         assertEquals(1, json("queue drop old/exports").path("ready").asInt());
     }
 

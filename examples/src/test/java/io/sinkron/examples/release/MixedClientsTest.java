@@ -87,7 +87,8 @@ class MixedClientsTest {
     private static String expectingDefaultDeadLetterQueues(String code) {
         String named = ".deadLetterQueue(\"sinkron:dead:\" + prefix + \"%s\"), ";
         return code.replace("assertEquals(WINDOW, ", "assertEquals(WINDOW" + named.formatted("window"))
-                .replace("(MAX_BYTES), waiting.stats()", "(MAX_BYTES)" + named.formatted("waiting") + "waiting.stats()");
+                .replace(
+                        "(MAX_BYTES), waiting.stats()", "(MAX_BYTES)" + named.formatted("waiting") + "waiting.stats()");
     }
 
     /** Returns the last line of a {@link ClientTour}, which names the cluster's level and the clients' code. */

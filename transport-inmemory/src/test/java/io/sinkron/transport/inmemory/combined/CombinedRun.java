@@ -265,7 +265,11 @@ final class CombinedRun {
                 .findFirst();
         hopeless.ifPresent(queue -> {
             operator.purge(queue);
-            boolean hasDefault = stats(queue).settings().deadLetter().filter(DeadLetters::isDefaultQueue).isPresent();
+            boolean hasDefault = stats(queue)
+                    .settings()
+                    .deadLetter()
+                    .filter(DeadLetters::isDefaultQueue)
+                    .isPresent();
             if ((hasDefault || operator.hasRedrivenFrom(queue)) && stats(queue).leaving() > 0) {
                 operator.discardRedriven(queue);
             }

@@ -192,7 +192,8 @@ final class Operator {
         } catch (BadRequestException refused) {
             expected.forEach(job -> job.mayBeGone = false);
             shop.pausedSince.compute(name, (queue, none) -> paused);
-            boolean namesTarget = Stream.concat(targets.getOrDefault(name, Set.of()).stream(), Stream.of(DeadLetters.queueOf(name)))
+            boolean namesTarget = Stream.concat(
+                            targets.getOrDefault(name, Set.of()).stream(), Stream.of(DeadLetters.queueOf(name)))
                     .anyMatch(to -> refused.getMessage().contains("'" + to + "'"));
             shop.check(Rule.DROPS_ARE_REFUSED_WITH_REASON, leaving > 0 && namesTarget, refused::getMessage);
             return;

@@ -309,11 +309,13 @@ class FindingPromisesTest {
         three.run(0, () -> three.node(0).queues().redrive("sinkron:dead:q", "q", 1));
         three.pass(Duration.ofSeconds(1));
         assertEquals(waiting, deadLetterFindings());
-        three.run(1, () -> three.node(1)
-                .queue("sinkron:dead:q", Codec.utf8())
-                .receive(1, LONG)
-                .get(0)
-                .ack());
+        three.run(
+                1,
+                () -> three.node(1)
+                        .queue("sinkron:dead:q", Codec.utf8())
+                        .receive(1, LONG)
+                        .get(0)
+                        .ack());
         three.pass(Duration.ofSeconds(1));
         assertEquals(List.of(), deadLetterFindings());
     }

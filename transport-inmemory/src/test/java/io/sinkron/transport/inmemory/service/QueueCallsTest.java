@@ -168,7 +168,8 @@ class QueueCallsTest {
     @Test
     void anAdministratorListsPausesPurgesAndDrops() {
         QueueSettings settings = QueueSettings.defaults().maxLength(9);
-        assertEquals(settings.deadLetterQueue("sinkron:dead:a"), node.await(raw.configureAsync("a", settings, DEFAULT)));
+        assertEquals(
+                settings.deadLetterQueue("sinkron:dead:a"), node.await(raw.configureAsync("a", settings, DEFAULT)));
         queue.sendAll(List.of(Message.of("x"), Message.of("y"), Message.of("z").delay(ofMinutes(1))));
         QueueService.QueuePage first = queues.queues("", 1);
         assertEquals(

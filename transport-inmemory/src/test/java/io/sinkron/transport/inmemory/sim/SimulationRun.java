@@ -375,7 +375,8 @@ final class SimulationRun {
     private long slowWriteNanos() {
         List<Long> delays = nodes.stream()
                 .filter(node -> node.machine()
-                        .filter(machine -> machine.status().active().member(node.id()).isPresent())
+                        .filter(machine ->
+                                machine.status().active().member(node.id()).isPresent())
                         .isPresent())
                 .map(node -> world.network().slownessNanos(node.id()))
                 .sorted(Comparator.reverseOrder())
