@@ -33,11 +33,14 @@ class BackupTest {
             enqueue(node, "saved");
             String url = "http://" + node.http();
             NodeStatus before = node.sinkron().cluster().status();
-            String said = run(0, "cluster", "backup", backup.toString(), "--url", url, "--bind", "127.0.0.1:1");
+            String said = run(0, "cluster", "backup", backup.toString(), "--url", url);
             NodeStatus after = node.sinkron().cluster().status();
             assertEquals(before.group(), after.group());
             assertEquals(before.active(), after.active());
-            assertTrue(said.startsWith("saved the state up to entry "), said);
+            assertTrue(
+                    said.startsWith("saved the state up to entry ")
+                            && said.lines().count() == 1,
+                    said);
             enqueue(node, "later");
             assertEquals(1, node.sinkron().cluster().members().size());
             assertTrue(

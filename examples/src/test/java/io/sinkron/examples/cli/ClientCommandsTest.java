@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Program;
 import io.sinkron.examples.testkit.Specification;
@@ -24,6 +25,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The client commands against a node. */
 @Tag("slow")
@@ -207,6 +210,41 @@ class ClientCommandsTest {
         List<String> lines = out.lines().toList();
         assertEquals(251, lines.size());
         assertEquals("last", lines.get(250));
+    }
+
+    @Test
+    @Timeout(60)
+    void completeLinesAreSentWhileTheProducerPausesWithinTheNextOne() throws Exception {
+        try (Program program =
+                Program.start("queue", "send", "paused", "-", "--url", "http://127.0.0.1:" + nodes.httpPort(0))) {
+            program.typeWithoutEnd("one\ntwo\nthr");
+            assertEquals(0, run("queue", "receive", "paused", "--max", "9", "--ack", "--wait-ms", "30000"));
+            assertEquals(List.of("one", "two"), out.lines().toList());
+            program.type("ee\n");
+            assertEquals(0, program.await(Duration.ofSeconds(30)), program.err()::toString);
+        }
+        assertEquals(0, run("queue", "receive", "paused", "--ack"));
+        assertEquals("three", out.strip());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"--ack", "--wait-ms=0"})
+    void aBodyWithSeveralLinesStaysInTheQueueUnlessItsEndIsClear(String option) throws Exception {
+        String queue = "bodies" + option;
+        for (String body : List.of("plain", "a\nb", "c\nd", "last")) {
+            run("queue", "send", queue, body);
+        }
+        assertEquals(1, run("queue", "receive", queue, "--max", "9", option));
+        assertTrue(out.strip().endsWith("plain") && err.contains("--json"), out + err);
+        assertEquals(0, run("queue", "receive", queue, "--ack"));
+        assertEquals(List.of("a", "b"), out.lines().toList());
+        assertEquals(0, run("queue", "receive", queue, "--max", "9", "--json", option));
+        List<JsonNode> messages = out.lines().map(ApiCaller::json).toList();
+        assertEquals(
+                List.of("c\nd 1", "last 1"),
+                messages.stream()
+                        .map(message -> message.path("body").asText() + " " + message.path("deliveries"))
+                        .toList());
     }
 
     @Test

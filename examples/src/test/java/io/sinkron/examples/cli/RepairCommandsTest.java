@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import io.sinkron.cache.CoherentCache;
@@ -88,6 +89,20 @@ class RepairCommandsTest {
             assertTrue(System.nanoTime() - end < 0, "the condition has lasted for a minute");
             Thread.sleep(20);
         }
+    }
+
+    @Test
+    void aValueIsShownAsItsApplicationSeesIt() {
+        CoherentCache<String, Long> views = node.cache("views", Codec.utf8(), Codec.longs());
+        for (long count : List.of(10L, 49L, 12_345L, Long.MIN_VALUE)) {
+            views.put("page", count);
+            assertPrints("cache show views page", ">> 4 >>", "value    " + count);
+        }
+        node.cache("currencies", Codec.utf8(), Codec.utf8()).put("euro", "EUR \n");
+        assertPrints("cache show currencies euro", ">> 4 >>", "value    'EUR \\n'");
+        node.cache("typed", Codec.utf8(), Codec.of("spring-json", Bytes::array, Bytes::wrap))
+                .put("price", Bytes.utf8("\"EUR \" \t\r\n"));
+        assertPrints("cache show typed price", ">> 4 >>", "value    \"EUR \"");
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.sinkron.examples.docs;
 import static io.sinkron.examples.testkit.Eventually.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
@@ -121,7 +122,8 @@ class RestoreWithRedisTest {
         assertFalse(commands.isEmpty(), () -> "no commands under " + heading);
         for (String command : commands) {
             boolean needsUrl = command.matches("sinkron (?!server |cluster restore ).*");
-            run((command.replaceAll(" --url \\S+", "") + (needsUrl ? " --url http://" + http : ""))
+            run((command.replaceAll(" --(url|tls-\\w+|token-file) \\S+", "")
+                            + (needsUrl ? " --url http://" + http : ""))
                     .replaceAll("SINKRON_PEERS=\\S+", "SINKRON_PEERS=n1=" + address)
                     .replace(" /backup/", " " + folder + "/backup/")
                     .replace(" /var/lib/sinkron/", " " + folder + "/"));
@@ -146,6 +148,11 @@ class RestoreWithRedisTest {
                     awaitReady(program);
                 } else {
                     assertSucceeds(program);
+                }
+                if (command.startsWith("sinkron cluster backup")) {
+                    assertTrue(
+                            program.out().get(1).startsWith("not included: the messages and cache entries in Redis"),
+                            program.out()::toString);
                 }
             }
         }

@@ -125,6 +125,12 @@ public final class Program implements AutoCloseable {
         }
     }
 
+    /** Gives it a text on its standard input, and leaves that open. */
+    public void typeWithoutEnd(String text) throws IOException {
+        process.getOutputStream().write(text.getBytes(StandardCharsets.UTF_8));
+        process.getOutputStream().flush();
+    }
+
     /** Asks it to end (SIGTERM). */
     public void terminate() {
         // Process.destroy would close the streams, and the last lines would be lost.
