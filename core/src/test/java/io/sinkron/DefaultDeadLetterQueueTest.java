@@ -14,8 +14,16 @@ import io.sinkron.queue.PurgeOptions;
 import io.sinkron.queue.QueueFullException;
 import io.sinkron.queue.QueueService;
 import io.sinkron.queue.QueueSettings;
+import io.sinkron.spi.QueueAnswer;
+import io.sinkron.spi.QueueAnswer.Enqueued;
+import io.sinkron.spi.QueueInfo;
+import io.sinkron.spi.QueueOp;
+import io.sinkron.spi.QueueStore;
+import io.sinkron.spi.contract.TableQueueStore;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -122,6 +130,71 @@ class DefaultDeadLetterQueueTest {
         }
         for (String source : List.of("orders", "mails", longest)) {
             assertFalse(rights.mayUse(DeadLetters.queueOf(source)), source);
+        }
+    }
+
+    /** A store of level 1 whose sends return ids that don't show whether the queue is new. */
+    private static final class OwnStore implements QueueStore {
+        private final TableQueueStore table = new TableQueueStore();
+
+        @Override
+        public CompletionStage<List<QueueAnswer>> execute(String queue, long epoch, List<QueueOp> operations) {
+            return table.execute(queue, epoch, operations)
+                    .thenApply(answers ->
+                            answers.stream().map(OwnStore::withOwnIds).toList());
+        }
+
+        private static QueueAnswer withOwnIds(QueueAnswer answer) {
+            return answer instanceof Enqueued sent
+                    ? new Enqueued(sent.items().stream()
+                            .map(item -> new Enqueued.Item(item.id().replace('-', '_'), item.deduplicated()))
+                            .toList())
+                    : answer;
+        }
+
+        @Override
+        public CompletionStage<List<String>> queues() {
+            return table.queues();
+        }
+
+        @Override
+        public CompletionStage<List<QueueInfo>> list(String after, int limit) {
+            return table.list(after, limit);
+        }
+
+        @Override
+        public CompletionStage<Void> belongsTo(long clusterId) {
+            return table.belongsTo(clusterId);
+        }
+
+        @Override
+        public int highestLevel() {
+            return 1;
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    @Test
+    void aStoreOfTheApplicationKeepsTheDeadLettersOfADroppedQueueToo() throws IOException {
+        try (Sinkron own = Sinkron.builder()
+                .node("n1")
+                .volatileLog()
+                .queueStore(new OwnStore())
+                .start()) {
+            own.awaitReady(PATIENCE);
+            MessageQueue<String> queue = own.queue("jobs", Codec.utf8());
+            MessageQueue<String> dead = own.queue(DEAD, Codec.utf8());
+            sendAndReject(queue);
+            assertTrue(dead.receive(1, PATIENCE).get(0).ack());
+            // The waiting consumer keeps the owner from forgetting the dropped queue.
+            var waiting = queue.receiveAsync(1, PATIENCE, CallOptions.DEFAULT);
+            queue.stats();
+            own.queues().drop("jobs");
+            queue.send("job");
+            assertTrue(waiting.join().get(0).reject("bad"));
+            assertEquals(1, dead.receive(1, Duration.ofSeconds(10)).size());
         }
     }
 }
