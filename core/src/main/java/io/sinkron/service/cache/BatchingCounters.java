@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 @SuppressWarnings("FutureReturnValueIgnored") // the whenComplete actions handle results and failures
-final class CacheCounters<K> implements Counters<K> {
+final class BatchingCounters<K> implements Counters<K> {
     /** Delays an addition's timer, so that a write with the same deadline can report its more precise failure first. */
     private static final long TOLERANCE_NANOS = 10_000_000;
 
@@ -54,26 +54,26 @@ final class CacheCounters<K> implements Counters<K> {
     private final CacheParts<K, Long> parts;
     private final CacheWrites<K, Long> writes;
     private final Runnable checkWritable;
-    private final Map<Bytes, Lane> lanes = new HashMap<>();
+    private final Map<Bytes, BusyKey> busyKeys = new HashMap<>();
 
     /** It doesn't keep its caller's key, which may change or be reused while other calls still need the write. */
     private record Addition(long amount, long windowMillis, Operation<Long> call, CompletableFuture<Long> result) {}
 
     /** The open write of one key, and the additions that are not in its batch, in the order of their calls. */
-    private final class Lane {
+    private final class BusyKey {
         final Bytes key;
         final Set<Addition> waiting = new LinkedHashSet<>();
 
         @Nullable
         Write write;
 
-        Lane(Bytes key) {
+        BusyKey(Bytes key) {
             this.key = key;
         }
     }
 
     private final class Write {
-        final Lane lane;
+        final BusyKey busy;
         final Operation<Supplier<Optional<CacheEntry<Long>>>> call;
         /** The additions that were waiting when this write began. It lasts until the latest of their deadlines. */
         List<Addition> initial;
@@ -82,9 +82,9 @@ final class CacheCounters<K> implements Counters<K> {
         /** Whether the batch is final, because the function has run or the write was given up. */
         boolean isSealed;
 
-        Write(Lane lane) {
-            this.lane = lane;
-            this.initial = List.copyOf(lane.waiting);
+        Write(BusyKey busy) {
+            this.busy = busy;
+            this.initial = List.copyOf(busy.waiting);
             long nanos = initial.stream()
                     .mapToLong(addition -> addition.call.leftNanos())
                     .max()
@@ -96,7 +96,7 @@ final class CacheCounters<K> implements Counters<K> {
     }
 
     /** @param checkWritable throws if the cache accepts no further calls */
-    CacheCounters(CacheParts<K, Long> parts, CacheWrites<K, Long> writes, Runnable checkWritable) {
+    BatchingCounters(CacheParts<K, Long> parts, CacheWrites<K, Long> writes, Runnable checkWritable) {
         this.parts = parts;
         this.writes = writes;
         this.checkWritable = checkWritable;
@@ -161,22 +161,23 @@ final class CacheCounters<K> implements Counters<K> {
 
     /** Lets an addition wait, and starts a write unless the key has one. Returns the addition's result. */
     private CompletableFuture<Long> enter(Bytes key, Addition addition) {
-        Lane lane;
+        BusyKey busy;
         Write write;
         synchronized (this) {
-            // The lane may outlive this call, after which the caller may reuse the array that its codec has returned.
-            lane = lanes.computeIfAbsent(Bytes.wrap(key.array().clone()), Lane::new);
-            lane.waiting.add(addition);
-            write = lane.write == null ? next(lane) : null;
+            // The busy key may outlive this call, after which the caller may reuse the array that its codec has
+            // returned.
+            busy = busyKeys.computeIfAbsent(Bytes.wrap(key.array().clone()), BusyKey::new);
+            busy.waiting.add(addition);
+            write = busy.write == null ? next(busy) : null;
         }
         if (write != null) {
             start(write);
         }
         Runnable cancelTimer = parts.lines()
                 .platform()
-                .onTimeout(addition.call.leftNanos() + TOLERANCE_NANOS, () -> expire(lane, addition));
+                .onTimeout(addition.call.leftNanos() + TOLERANCE_NANOS, () -> expire(busy, addition));
         addition.call.end().whenComplete((value, failure) -> {
-            if (addition.call.end().isCancelled() && withdraw(lane, addition)) {
+            if (addition.call.end().isCancelled() && withdraw(busy, addition)) {
                 addition.result.cancel(false);
             }
         });
@@ -184,31 +185,31 @@ final class CacheCounters<K> implements Counters<K> {
         return addition.result;
     }
 
-    /** Returns the lane's next write, which the caller must start. If nothing waits, removes the lane instead. */
-    private synchronized @Nullable Write next(Lane lane) {
-        lane.write = lane.waiting.isEmpty() ? null : new Write(lane);
-        if (lane.write == null) {
-            lanes.remove(lane.key);
+    /** Returns the key's next write, which the caller must start. If nothing waits, forgets the key instead. */
+    private synchronized @Nullable Write next(BusyKey busy) {
+        busy.write = busy.waiting.isEmpty() ? null : new Write(busy);
+        if (busy.write == null) {
+            busyKeys.remove(busy.key);
         }
-        return lane.write;
+        return busy.write;
     }
 
-    private void expire(Lane lane, Addition addition) {
+    private void expire(BusyKey busy, Addition addition) {
         // A node that stops runs its timers early. The write then reports that the node is closed.
         if (addition.call.leftNanos() <= 0) {
-            addition.result.completeExceptionally(timeout(withdraw(lane, addition)));
+            addition.result.completeExceptionally(timeout(withdraw(busy, addition)));
         }
     }
 
     /** Removes an addition and returns true, unless it is in a batch. Cancels a write that has nothing left to add. */
-    private boolean withdraw(Lane lane, Addition addition) {
+    private boolean withdraw(BusyKey busy, Addition addition) {
         Write write;
         synchronized (this) {
-            if (!lane.waiting.remove(addition)) {
+            if (!busy.waiting.remove(addition)) {
                 return false;
             }
-            write = lane.write;
-            if (write == null || write.isSealed || !lane.waiting.isEmpty()) {
+            write = busy.write;
+            if (write == null || write.isSealed || !busy.waiting.isEmpty()) {
                 return true;
             }
             write.isSealed = true;
@@ -222,8 +223,8 @@ final class CacheCounters<K> implements Counters<K> {
                 .end()
                 .whenComplete((entry, failure) -> parts.threads().adapters.execute(() -> finish(write)));
         try {
-            K key = parts.format().keyOf(Bytes.wrap(write.lane.key.array().clone()));
-            if (!parts.format().key(key).equals(write.lane.key)) {
+            K key = parts.format().keyOf(Bytes.wrap(write.busy.key.array().clone()));
+            if (!parts.format().key(key).equals(write.busy.key)) {
                 throw Arguments.bad(
                         "key",
                         "the key codec of the cache '" + parts.config().name() + "' decodes a key to one with other"
@@ -231,7 +232,7 @@ final class CacheCounters<K> implements Counters<K> {
             }
             write.call.endWith(write.call.retaining(
                     ServiceKind.CACHES,
-                    WRITE_BYTES + 3L * write.lane.key.size(),
+                    WRITE_BYTES + 3L * write.busy.key.size(),
                     writes.add(write.call, key, old -> added(write, old), () -> window(write))));
         } catch (Throwable failure) {
             write.call.fail(failure);
@@ -254,10 +255,10 @@ final class CacheCounters<K> implements Counters<K> {
             // Leave an addition to the next write if it has over twice as much time left as this one. Otherwise, the
             // short timeout of another call could make its outcome unknown long before its own deadline.
             long latestNanos = write.call.deadlineNanos() + Math.max(0, write.call.leftNanos());
-            write.batch = write.lane.waiting.stream()
+            write.batch = write.busy.waiting.stream()
                     .takeWhile(addition -> addition.call.deadlineNanos() - latestNanos <= 0)
                     .toList();
-            write.batch.forEach(write.lane.waiting::remove);
+            write.batch.forEach(write.busy.waiting::remove);
         }
         return write.batch;
     }
@@ -284,12 +285,12 @@ final class CacheCounters<K> implements Counters<K> {
             ended = write.isSealed
                     ? write.batch
                     : write.initial.stream()
-                            .filter(write.lane.waiting::contains)
+                            .filter(write.busy.waiting::contains)
                             .toList();
-            ended.forEach(write.lane.waiting::remove);
+            ended.forEach(write.busy.waiting::remove);
             write.isSealed = true;
             write.initial = List.of();
-            next = next(write.lane);
+            next = next(write.busy);
         }
         if (next != null) {
             start(next);

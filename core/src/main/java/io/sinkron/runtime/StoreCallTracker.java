@@ -22,7 +22,7 @@ import org.jspecify.annotations.NullMarked;
  * still perform it. Thread-safe.
  */
 @NullMarked
-final class StoreGuard {
+final class StoreCallTracker {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     private final ServiceKind service;
@@ -40,7 +40,7 @@ final class StoreGuard {
         }
     }
 
-    StoreGuard(ServiceKind service, LongSupplier clock) {
+    StoreCallTracker(ServiceKind service, LongSupplier clock) {
         this.service = service;
         this.clock = clock;
     }
