@@ -9,7 +9,6 @@ import org.jspecify.annotations.NullMarked;
 
 /**
  * A message that a third member forwards, because the direct link between its sender and its receiver is broken.
- * Requires feature level 6.
  *
  * @param incarnation the number that distinguishes the sending process from earlier and later starts of the node
  *     {@code from}

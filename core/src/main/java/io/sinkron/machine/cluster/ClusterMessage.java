@@ -194,14 +194,14 @@ public sealed interface ClusterMessage extends Message {
         }
     }
 
-    /** Tells a member that looks for a leader the leader's address in the sender's log. Feature level 2. */
+    /** Tells a member that looks for a leader the leader's address in the sender's log. */
     record LeaderAt(NodeId leader, String address) implements ClusterMessage {}
 
-    /** Tells another member how many clients the sender serves. Feature level 2. */
+    /** Tells another member how many clients the sender serves. */
     record ServesClients(int clients) implements ClusterMessage {}
 
     /**
-     * Tells another member, every second, that the sender reaches it and how the sender is. Feature level 4.
+     * Tells another member, every second, that the sender reaches it and how the sender is.
      *
      * @param number grows with every pulse of this start of the sender
      * @param heard the nodes whose messages have reached the sender in the last seconds

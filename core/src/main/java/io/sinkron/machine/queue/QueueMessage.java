@@ -52,7 +52,7 @@ public sealed interface QueueMessage extends Message {
      * @param sequence its sequence in the stream, from 1
      * @param remainingMillis how long its caller waits for an answer, from now on
      * @param maybeDone whether an earlier owner may have performed it
-     * @param relay identifies a receive of a client, from feature level 2 on; empty for all other requests
+     * @param relay identifies a receive of a client; empty for all other requests
      */
     record Request(
             long sequence,
