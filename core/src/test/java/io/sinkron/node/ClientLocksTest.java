@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.common.Command.CommandId;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.lock.DeadlockPolicy;
 import io.sinkron.lock.LockMode;
 import io.sinkron.lock.LockOwner;
@@ -224,5 +225,13 @@ class ClientLocksTest {
         assertEquals(0, group.members.node(member).clients());
         assertEquals(
                 Optional.of(Refusal.Unavailable.STOPPING), client.answer(client.command(new LockCommand.PassTime())));
+    }
+
+    @Test
+    void aCommandOfAHigherLevelNeverEntersTheLog() {
+        ClientGroup old = new ClientGroup(options -> options.withLevel(FeatureLevel.V7));
+        Client hasty = old.clientOf(N1);
+        long call = hasty.command(new LockCommand.RevokeHold(new LockOwner("mine", "o"), "a", 1));
+        assertEquals(Optional.of(FeatureLevel.tooLow("fencingToken", 8, 7)), hasty.answer(call));
     }
 }
