@@ -75,6 +75,7 @@ public final class BusyName {
         Map<String, Function<Sinkron, Consumer<String>>> calls = new LinkedHashMap<>();
         calls.put("`put`", node -> key -> cache(node).put(key, 1L));
         calls.put("`compute`", node -> key -> cache(node).compute(key, (same, old) -> old == null ? 1 : old + 1));
+        calls.put("`Counters.add`, `WRITE_THROUGH`", node -> counting(node, Durability.WRITE_THROUGH));
         calls.put("`Counters.add`, `BACKED_UP`", node -> counting(node, Durability.BACKED_UP));
         calls.put("`@CacheEvict`", node -> SpringCaches.shop(node)::change);
         calls.put(
