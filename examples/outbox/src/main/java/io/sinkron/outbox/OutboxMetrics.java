@@ -23,7 +23,7 @@ import org.jspecify.annotations.NullMarked;
  * Reading a meter never queries the database.
  */
 @NullMarked
-public final class OutboxMetrics implements MeterBinder {
+public class OutboxMetrics implements MeterBinder {
     private final OutboxRelay relay;
     private final Tags tags;
 

@@ -1,5 +1,6 @@
 package io.sinkron.spring;
 
+import org.springframework.aop.framework.AopInfrastructureBean;
 import io.sinkron.spring.reactive.ResultKind;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -41,7 +42,7 @@ import org.springframework.util.ReflectionUtils.MethodFilter;
  */
 @NullMarked
 final class CircularBeans
-        implements SmartInstantiationAwareBeanPostProcessor, MergedBeanDefinitionPostProcessor, Ordered {
+        implements SmartInstantiationAwareBeanPostProcessor, MergedBeanDefinitionPostProcessor, Ordered, AopInfrastructureBean {
     /** The post-processor for this annotation has the same order as that for scheduling, so it gets the proxy too. */
     private static final String JMS_LISTENER = "org.springframework.jms.annotation.JmsListener";
 
@@ -85,7 +86,7 @@ final class CircularBeans
     }
 
     /** Undoes the substitution. It is unordered, so it runs after all the ordered post-processors of its kind. */
-    record Restorer(CircularBeans circular) implements MergedBeanDefinitionPostProcessor {
+    record Restorer(CircularBeans circular) implements MergedBeanDefinitionPostProcessor, AopInfrastructureBean {
         @Override
         public void postProcessMergedBeanDefinition(RootBeanDefinition definition, Class<?> type, String name) {}
 

@@ -1,5 +1,6 @@
 package io.sinkron.spring;
 
+import org.springframework.aop.framework.AopInfrastructureBean;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,7 +30,7 @@ import org.springframework.beans.factory.support.AbstractBeanFactory;
  * Spring never post-processes, such as a test's mocks.
  */
 @NullMarked
-final class EarlyBeans implements BeanFactoryPostProcessor, SmartInitializingSingleton {
+final class EarlyBeans implements BeanFactoryPostProcessor, SmartInitializingSingleton, AopInfrastructureBean {
     private final ConfigurableListableBeanFactory beans;
     private final Set<String> missed = new CopyOnWriteArraySet<>();
     private volatile boolean isEarly = true;

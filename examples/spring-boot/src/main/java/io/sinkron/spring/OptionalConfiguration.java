@@ -1,5 +1,7 @@
 package io.sinkron.spring;
 
+import org.springframework.cache.CacheManager;
+import org.springframework.aop.framework.AopInfrastructureBean;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.sinkron.ServiceKind;
@@ -24,7 +26,7 @@ import org.springframework.integration.support.locks.LockRegistry;
 /** Defines the beans for optional libraries. Each nested class applies only if its library is on the class path. */
 @NullMarked
 @Configuration(proxyBeanMethods = false)
-final class OptionalConfiguration {
+final class OptionalConfiguration implements AopInfrastructureBean {
     /**
      * A SpEL expression that is true if Sinkron's health indicator is enabled. Like Spring Boot's own indicators, it
      * falls back to {@code management.health.defaults.enabled}.
@@ -38,7 +40,7 @@ final class OptionalConfiguration {
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(MeterRegistry.class)
-    static class Meters {
+    static class Meters implements AopInfrastructureBean {
         /** Lazy, so that an application without a meter registry doesn't start the thread that polls the node. */
         @Bean
         @Lazy
@@ -50,8 +52,12 @@ final class OptionalConfiguration {
         /** Binds the meters of all caches, because Spring Boot itself binds only the caches that exist at startup. */
         @Bean
         @Lazy
-        MeterBinder sinkronCacheMeters(ObjectProvider<SinkronCacheManager> managers) {
-            return registry -> managers.ifAvailable(manager -> CacheMeters.bind(manager, registry));
+        MeterBinder sinkronCacheMeters(ObjectProvider<CacheManager> managers) {
+            return registry -> managers.forEach(manager -> {
+                if (CircularBeans.bare(manager) instanceof SinkronCacheManager own) {
+                    CacheMeters.bind(own, registry);
+                }
+            });
         }
     }
 
@@ -59,7 +65,7 @@ final class OptionalConfiguration {
     @ConditionalOnClass(org.springframework.boot.actuate.health.HealthIndicator.class)
     @ConditionalOnMissingBean(name = INDICATOR)
     @ConditionalOnExpression(IS_HEALTH_ON)
-    static class Boot3Health {
+    static class Boot3Health implements AopInfrastructureBean {
         @Bean(INDICATOR)
         org.springframework.boot.actuate.health.HealthIndicator indicator(NodeHealth health) {
             return () -> {
@@ -76,7 +82,7 @@ final class OptionalConfiguration {
     @ConditionalOnMissingClass("org.springframework.boot.actuate.health.HealthIndicator")
     @ConditionalOnMissingBean(name = INDICATOR)
     @ConditionalOnExpression(IS_HEALTH_ON)
-    static class Boot4Health {
+    static class Boot4Health implements AopInfrastructureBean {
         @Bean(INDICATOR)
         org.springframework.boot.health.contributor.HealthIndicator indicator(NodeHealth health) {
             return () -> {
@@ -90,7 +96,7 @@ final class OptionalConfiguration {
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(LockProvider.class)
-    static class ShedLock {
+    static class ShedLock implements AopInfrastructureBean {
         @Bean
         @ConditionalOnMissingBean(LockProvider.class)
         SinkronLockProvider sinkronLockProvider(Sinkron node, UsedServices used, Environment environment) {
@@ -101,7 +107,7 @@ final class OptionalConfiguration {
 
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(LockRegistry.class)
-    static class Integration {
+    static class Integration implements AopInfrastructureBean {
         @Bean
         @ConditionalOnMissingBean(LockRegistry.class)
         SinkronLockRegistry sinkronLockRegistry(Sinkron node, UsedServices used) {

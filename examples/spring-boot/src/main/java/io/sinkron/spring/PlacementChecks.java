@@ -37,7 +37,7 @@ import org.springframework.validation.annotation.Validated;
  * No check creates a bean. Thread-safe.
  */
 @NullMarked
-final class PlacementChecks {
+final class PlacementChecks implements AopInfrastructureBean {
     private final ConfigurableListableBeanFactory beans;
     private final AttributeResolver resolver;
     private final CircularBeans circular;

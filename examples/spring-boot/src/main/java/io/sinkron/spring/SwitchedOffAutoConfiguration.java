@@ -1,5 +1,6 @@
 package io.sinkron.spring;
 
+import org.springframework.aop.framework.AopInfrastructureBean;
 import io.sinkron.logging.Log;
 import io.sinkron.spring.cache.ProviderChoice;
 import org.jspecify.annotations.NullMarked;
@@ -32,7 +33,7 @@ import org.springframework.context.annotation.Role;
 @ConditionalOnProperty(name = "spring.cache.type", havingValue = "sinkron")
 @ConditionalOnBean(CacheAspectSupport.class)
 @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheResolver")
-final class SwitchedOffAutoConfiguration {
+final class SwitchedOffAutoConfiguration implements AopInfrastructureBean {
     private static final Log LOG = Log.of(SwitchedOffAutoConfiguration.class);
 
     @Bean
@@ -50,6 +51,6 @@ final class SwitchedOffAutoConfiguration {
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static ConfigurationPropertiesBindHandlerAdvisor sinkronCacheTypeAdvisor() {
-        return ProviderChoice::ignoringType;
+        return (ConfigurationPropertiesBindHandlerAdvisor & AopInfrastructureBean) ProviderChoice::ignoringType;
     }
 }

@@ -1,5 +1,7 @@
 package io.sinkron.spring;
 
+import java.util.function.Function;
+import java.util.concurrent.Phaser;
 import static java.util.concurrent.CompletableFuture.allOf;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -80,6 +82,17 @@ class FutureLockInTransactionTest {
 
         @WithLock(value = "account", maxWait = "0")
         public CompletableFuture<?> ifFree() {
+            return completedFuture(null);
+        }
+
+        @WithLock(value = "#p0", maxWait = "100ms")
+        public CompletableFuture<?> named(String lock) {
+            return completedFuture(null);
+        }
+
+        @WithLock(value = "#p0", maxWait = "60s")
+        @Transactional(propagation = Propagation.NOT_SUPPORTED)
+        public CompletableFuture<?> namedOutside(String lock) {
             return completedFuture(null);
         }
 
@@ -220,6 +233,28 @@ class FutureLockInTransactionTest {
                 LockTimeoutException.class,
                 failure(accounts.plain(this::nothing).thenComposeAsync(done -> accounts.ifFree()))
                         .getCause()));
+    }
+
+    @Test
+    void locksInOppositeOrdersTimeOutUnlessTheMethodIsOutsideTheTransaction() {
+        assertEquals(2, timeoutsInOppositeOrders(accounts::named));
+        assertEquals(0, timeoutsInOppositeOrders(accounts::namedOutside));
+    }
+
+    private long timeoutsInOppositeOrders(Function<String, CompletableFuture<?>> call) {
+        Phaser both = new Phaser(2);
+        return Stream.of(0, 1)
+                .map(i -> Apps.inThread(() -> caller.execute(status -> {
+                    call.apply("lock" + i).join();
+                    both.arriveAndAwaitAdvance();
+                    Throwable failed = failure(call.apply("lock" + (1 - i)));
+                    both.arriveAndAwaitAdvance();
+                    return failed;
+                })))
+                .toList()
+                .stream()
+                .filter(transaction -> transaction.join() instanceof LockTimeoutException)
+                .count();
     }
 
     @Test
