@@ -29,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** A queue with a codec, over the queue service. Thread-safe. */
@@ -56,6 +57,21 @@ public final class TypedQueue<T> implements MessageQueue<T> {
     public CompletableFuture<String> sendAsync(Message<T> message, CallOptions options) {
         ObservedSend send = queues.beginSend(name);
         return send.follow(sendOne(send, message, options));
+    }
+
+    /**
+     * Returns a send that can be tried again after an unknown outcome. Its attempts share one nonce, so the store
+     * recognizes a repetition for an hour. Unlike an idempotency key, the nonce takes no room once an attempt has
+     * succeeded. A member's send that goes directly into the log leaves no nonce, but has an unknown outcome only if its
+     * timeout expires or the member must rejoin.
+     */
+    public Supplier<CompletableFuture<?>> repeatableSend(Message<T> message, CallOptions options) {
+        Bytes nonce = queues.newNonce();
+        return () -> {
+            ObservedSend send = queues.beginSend(name);
+            return send.follow(Calls.checked(() ->
+                    queues.enqueue(name, List.of(encoded(send, message, options)), nonce, options, items -> items)));
+        };
     }
 
     @Override

@@ -1,6 +1,5 @@
 package io.sinkron.spring;
 
-import org.springframework.aop.framework.AopInfrastructureBean;
 import io.sinkron.spring.reactive.ResultKind;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -13,6 +12,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.aop.PointcutAdvisor;
 import org.springframework.aop.framework.Advised;
+import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -42,7 +42,10 @@ import org.springframework.util.ReflectionUtils.MethodFilter;
  */
 @NullMarked
 final class CircularBeans
-        implements SmartInstantiationAwareBeanPostProcessor, MergedBeanDefinitionPostProcessor, Ordered, AopInfrastructureBean {
+        implements SmartInstantiationAwareBeanPostProcessor,
+                MergedBeanDefinitionPostProcessor,
+                Ordered,
+                AopInfrastructureBean {
     /** The post-processor for this annotation has the same order as that for scheduling, so it gets the proxy too. */
     private static final String JMS_LISTENER = "org.springframework.jms.annotation.JmsListener";
 

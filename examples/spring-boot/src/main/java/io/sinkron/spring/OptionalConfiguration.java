@@ -1,7 +1,5 @@
 package io.sinkron.spring;
 
-import org.springframework.cache.CacheManager;
-import org.springframework.aop.framework.AopInfrastructureBean;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.sinkron.ServiceKind;
@@ -12,11 +10,13 @@ import io.sinkron.spring.cache.SinkronCacheManager;
 import java.time.Duration;
 import net.javacrumbs.shedlock.core.LockProvider;
 import org.jspecify.annotations.NullMarked;
+import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.cache.CacheManager;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Lazy;

@@ -1,9 +1,9 @@
 package io.sinkron.spring;
 
-import org.springframework.aop.framework.AopInfrastructureBean;
 import io.sinkron.logging.Log;
 import io.sinkron.spring.cache.ProviderChoice;
 import org.jspecify.annotations.NullMarked;
+import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.support.BeanDefinitionRegistryPostProcessor;
 import org.springframework.boot.autoconfigure.AutoConfiguration;

@@ -35,10 +35,10 @@ import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.cache.CacheManager;
-import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Role;
@@ -134,7 +134,9 @@ class AspectsTest {
                 app.getBean(OutboxSender.class).send("orders", List.of("tea"));
             });
             assertEquals(List.of("tea under orders", "tea under orders"), List.of(HANDLED.take(), HANDLED.take()));
-            Apps.await("the relay has counted", () -> app.getBean(OutboxRelay.class).sent() == 1);
+            Apps.await(
+                    "the relay has counted",
+                    () -> app.getBean(OutboxRelay.class).sent() == 1);
             Apps.await("the job has run", () -> CALLS.contains("the job"));
 
             Shop shop = app.getBean(Shop.class);
@@ -163,7 +165,8 @@ class AspectsTest {
         try (var app = Apps.start(Aspect.class, Shop.class, "sinkron.enabled=false", "spring.cache.type=sinkron")) {
             assertEquals(Set.of(), advisedBeans(app));
         }
-        try (var app = Apps.start(Aspect.class, Shop.class, new ConcurrentMapCacheManager(), "sinkron.required=false")) {
+        try (var app =
+                Apps.start(Aspect.class, Shop.class, new ConcurrentMapCacheManager(), "sinkron.required=false")) {
             assertTrue(advisedBeans(app).contains("sinkron"));
         }
     }

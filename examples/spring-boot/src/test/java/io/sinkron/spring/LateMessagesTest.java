@@ -6,12 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.BadRequestException;
+import io.sinkron.Bytes;
+import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.FullBudget;
+import io.sinkron.NodeId;
 import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
 import io.sinkron.UnavailableException;
 import io.sinkron.queue.Delivery;
+import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueFullException;
 import io.sinkron.queue.QueueSettings;
@@ -145,6 +149,21 @@ class LateMessagesTest {
                     () -> inTransaction(() -> limited.getBean(QueueSender.class).send("orders", large)));
         }
         assertStored(List.of("small", large));
+    }
+
+    @Test
+    void aMessageWhoseAnswerIsLostIsStoredOnce() {
+        commit("placed");
+        MessageQueue<Bytes> queue = client.queue("orders", Codec.sharedBytes());
+        CallOptions brief = CallOptions.DEFAULT.within(Duration.ofMillis(500));
+        CommittedSend send = new CommittedSend(
+                queue, Message.of(Bytes.utf8("paid")), brief, CompletableFuture.completedFuture(null));
+        cluster.network().cut(NodeId.of("n1"), NodeId.of("shop"));
+        send.runInBackground();
+        Apps.await("the attempt has failed", () -> !logs.with("is retried").isEmpty());
+        cluster.heal();
+        send.ended.join();
+        assertStored(List.of("placed", "paid"));
     }
 
     @Test
