@@ -147,7 +147,7 @@ class AspectsTest {
             assertNotNull(app.getBean(CacheManager.class).getCache("prices"));
 
             Lock lock = app.getBean(LockRegistry.class).obtain("stock");
-            lock.lock();
+            assertTrue(lock.tryLock());
             assertTrue(Apps.isHeld(app.getBean(Sinkron.class), "stock"));
             lock.unlock();
             var shed = new LockConfiguration(Instant.now(), "shed", Apps.PATIENCE, Duration.ZERO);
