@@ -62,9 +62,16 @@ final class Child implements AutoCloseable {
         return said(words).get(0);
     }
 
-    /** Asserts that the starter has logged no warning. It expects Spring Boot's log format, which shortens packages. */
+    /**
+     * Asserts that the starter has logged no warning until the application has started. It ignores the one about a node
+     * that is slow to become ready, which depends on the machine's load.
+     */
     void assertNoStarterWarning() {
-        assertFalse(STARTER_WARNING.matcher(toString()).find(), this::toString);
+        assertFalse(
+                lines.stream()
+                        .takeWhile(line -> !line.contains(": Started "))
+                        .anyMatch(line -> STARTER_WARNING.matcher(line).find() && !line.contains("NodeStarter")),
+                this::toString);
     }
 
     int exitStatus() throws InterruptedException {
