@@ -48,7 +48,8 @@ record CacheOperationCall(
     List<Cache> views(Collection<? extends Cache> caches, boolean isTyped) {
         List<Cache> views = new ArrayList<>(caches.size());
         for (Cache found : caches) {
-            Cache cache = found.getClass().getName().equals(ContextSupport.TRANSACTION_DECORATOR)
+            Cache cache = !(found instanceof SinkronCache)
+                            && found.getClass().getName().equals(ContextSupport.TRANSACTION_DECORATOR)
                     ? ContextSupport.undecorated(found)
                     : found;
             if (cache instanceof SinkronCache own) {

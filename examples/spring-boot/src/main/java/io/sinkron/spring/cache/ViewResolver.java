@@ -162,7 +162,7 @@ final class ViewResolver implements CacheResolver, CacheOperationSource {
 
     @Override
     public Collection<? extends Cache> resolveCaches(CacheOperationInvocationContext<?> context) {
-        Original original = originals.get(context.getOperation());
+        Original original = originals.isEmpty() ? null : originals.get(context.getOperation());
         Collection<? extends Cache> caches = original == null
                 ? usual.resolveCaches(context)
                 : original.resolver().obtain().resolveCaches(new Declared(original.operation(), context));
