@@ -3,6 +3,7 @@ package io.sinkron.service;
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.SinkronException;
+import io.sinkron.common.Rights;
 import io.sinkron.lock.SessionExpiredException;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
@@ -10,6 +11,7 @@ import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.MessageState;
 import io.sinkron.queue.QueueFullException;
 import io.sinkron.queue.QueueSettings;
+import io.sinkron.queue.RedriveResult;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -142,6 +144,15 @@ public interface ClientQueues {
 
     /** As {@link MessageQueue#rescheduleAsync}. */
     CompletableFuture<Boolean> rescheduleAsync(String queue, String id, Duration delay, CallOptions options);
+
+    /**
+     * As {@link io.sinkron.queue.QueueService#redrive(String, int)}, but skips the origins to which a client may not send.
+     *
+     * @param ids at most 500 ids of the messages to return; empty for all
+     * @param rights the client's rights; empty if they aren't limited
+     */
+    CompletableFuture<RedriveResult> redriveAsync(
+            String queue, List<String> ids, int max, Optional<Rights> rights, CallOptions options);
 
     /** Some messages of a queue. {@code next} is where the next page begins, or empty if this is the last one. */
     record MessagePage(List<ClientMessage> messages, String next) {}

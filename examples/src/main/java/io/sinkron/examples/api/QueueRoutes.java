@@ -16,12 +16,14 @@ import io.sinkron.queue.MessageState;
 import io.sinkron.queue.PurgeOptions;
 import io.sinkron.queue.QueueService;
 import io.sinkron.queue.QueueSettings;
+import io.sinkron.queue.RedriveResult;
 import io.sinkron.service.ClientQueues;
 import io.sinkron.service.ClientQueues.ClientMessage;
 import io.sinkron.spi.QueueOp;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** {@code /queues}. */
@@ -226,9 +228,9 @@ final class QueueRoutes {
 
     private Pending<Response> redrive(Request request) {
         String queue = Input.queue(request);
-        JsonObject body = request.json();
-        String to = Input.queue(body, "to");
-        QueueJson.checkOther("to", queue, to);
+        JsonObject body = request.jsonOrEmpty();
+        Optional<String> to = body.has("to") ? Optional.of(Input.queue(body, "to")) : Optional.empty();
+        to.ifPresent(target -> QueueJson.checkOther("to", queue, target));
         List<String> ids =
                 body.has("ids") ? body.texts("ids", 1, QueueOp.Redrive.MAX_STEP, Limits.MAX_ID_BYTES) : List.of();
         int max = Math.toIntExact(body.integer("max", 1, MAX_REDRIVEN, 0));
@@ -237,12 +239,20 @@ final class QueueRoutes {
         }
         body.end();
         Budget budget = new Budget(Input.options(request));
-        return Pending.of(
-                        ids.isEmpty()
-                                ? queues.redriveAsync(queue, to, max, budget.left())
-                                : queues.redriveAsync(queue, to, ids, budget.left()))
-                .then(count -> Pending.of(queues.statusAsync(queue, budget.left()))
-                        .map(now -> Response.ok(w -> QueueJson.status(w.integer("redriven", count), now))));
+        Pending<RedriveResult> redrive = to.isEmpty()
+                ? Pending.of(clients.redriveAsync(queue, ids, max, request.rights(), budget.left()))
+                : Pending.of(
+                                ids.isEmpty()
+                                        ? queues.redriveAsync(queue, to.get(), max, budget.left())
+                                        : queues.redriveAsync(queue, to.get(), ids, budget.left()))
+                        .map(count -> new RedriveResult(count, 0, List.of(), true));
+        return redrive.then(result -> Pending.of(queues.statusAsync(queue, budget.left()))
+                .map(now -> Response.ok(w -> QueueJson.status(
+                        w.integer("redriven", result.redriven())
+                                .integer("skipped", result.skipped())
+                                .texts("reasons", result.reasons())
+                                .flag("complete", result.isComplete()),
+                        now))));
     }
 
     private Pending<Response> show(Request request) {

@@ -20,6 +20,9 @@ abstract class ReportingCommand extends ClientCommand {
     /** Prints the result for people. */
     abstract void print(JsonNode result, PrintStream out);
 
+    /** Throws a {@link CommandFailure} if the printed result shows that a part of the work is left. */
+    void check(JsonNode result) {}
+
     @Override
     public final Integer call() {
         JsonNode result = ask(client.client());
@@ -28,6 +31,7 @@ abstract class ReportingCommand extends ClientCommand {
         } else {
             print(result, out());
         }
+        check(result);
         return 0;
     }
 

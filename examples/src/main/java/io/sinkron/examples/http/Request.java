@@ -1,5 +1,6 @@
 package io.sinkron.examples.http;
 
+import io.sinkron.common.Rights;
 import io.sinkron.examples.json.JsonException;
 import io.sinkron.examples.json.JsonObject;
 import io.sinkron.examples.json.JsonReader;
@@ -26,6 +27,7 @@ public final class Request {
     private final byte[] body;
     private final Supplier<String> sessionIds;
     private final Role role;
+    private final Optional<Rights> rights;
 
     private Request(
             String method,
@@ -37,7 +39,8 @@ public final class Request {
             Function<String, String> headers,
             byte[] body,
             Supplier<String> sessionIds,
-            Role role) {
+            Role role,
+            Optional<Rights> rights) {
         this.method = method;
         this.authority = authority;
         this.target = target;
@@ -48,6 +51,7 @@ public final class Request {
         this.body = body;
         this.sessionIds = sessionIds;
         this.role = role;
+        this.rights = rights;
     }
 
     /**
@@ -79,7 +83,8 @@ public final class Request {
         int mark = relative.indexOf('?');
         String path = mark < 0 ? relative : relative.substring(0, mark);
         Map<String, String> query = mark < 0 ? Map.of() : query(relative.substring(mark + 1));
-        return new Request(method, authority, relative, path, query, Map.of(), headers, body, null, Role.ADMIN);
+        return new Request(
+                method, authority, relative, path, query, Map.of(), headers, body, null, Role.ADMIN, Optional.empty());
     }
 
     private static Map<String, String> query(String raw) {
@@ -95,17 +100,30 @@ public final class Request {
 
     /** The same with the parts of its path that its route names. */
     Request withParts(Map<String, String> parts) {
-        return new Request(method, authority, target, rawPath, rawQuery, parts, headers, body, sessionIds, role);
+        return new Request(
+                method, authority, target, rawPath, rawQuery, parts, headers, body, sessionIds, role, rights);
     }
 
     /** Returns a copy that takes the ids of new sessions from the given source. */
     public Request withSessionIds(Supplier<String> ids) {
-        return new Request(method, authority, target, rawPath, rawQuery, rawParts, headers, body, ids, role);
+        return new Request(method, authority, target, rawPath, rawQuery, rawParts, headers, body, ids, role, rights);
     }
 
     /** Returns a copy whose caller has the given role. */
     public Request withRole(Role admitted) {
-        return new Request(method, authority, target, rawPath, rawQuery, rawParts, headers, body, sessionIds, admitted);
+        return new Request(
+                method, authority, target, rawPath, rawQuery, rawParts, headers, body, sessionIds, admitted, rights);
+    }
+
+    /** Returns a copy whose caller is limited to the given rights, if there are any. */
+    public Request withRights(Optional<Rights> limited) {
+        return new Request(
+                method, authority, target, rawPath, rawQuery, rawParts, headers, body, sessionIds, role, limited);
+    }
+
+    /** Returns the caller's rights, for names that the request itself doesn't show. Empty if they aren't limited. */
+    public Optional<Rights> rights() {
+        return rights;
     }
 
     /** Returns the caller's role. It is {@code ADMIN} where no token is needed. */

@@ -121,7 +121,7 @@ class BadInputTest {
                 "POST | /queues/q/postpone | {'receipts':['r']} | delay_ms",
                 "PUT | /queues/q | {'max_bytes':-1} | max_bytes",
                 "POST | /queues/q/extend | {'receipts':['r']} | visibility_timeout_ms",
-                "POST | /queues/q/redrive | {} | to",
+                "POST | /queues/q/redrive | {'to':''} | to",
                 "POST | /queues/q/redrive | {'to':'q'} | to",
                 "POST | /queues/q/redrive | {'to':'{'} | to",
                 "POST | /queues/q/redrive | {'to':'r','max':0} | max",

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.Sinkron;
 import io.sinkron.examples.http.Pending;
 import io.sinkron.examples.http.ProblemException;
 import io.sinkron.examples.http.Request;
@@ -42,23 +43,24 @@ class RouteRightsTest {
     private Path directory;
 
     private final Map<String, String> decisions = new TreeMap<>();
+    private Tokens tokens;
     private Router router;
     private Request admitted;
 
     @BeforeEach
     void readDecisions() throws IOException {
         decisions.putAll(RouteAccessTest.decisions("rights.txt"));
-        serve(FILE);
+        tokens = serve(FILE);
     }
 
     private Tokens serve(String file) throws IOException {
-        Tokens tokens = Tokens.read(Files.writeString(directory.resolve("tokens"), file));
-        Router.Builder routes = Router.builder().guard(tokens).route("POST", "/new-route", this::note);
+        Tokens read = Tokens.read(Files.writeString(directory.resolve("tokens"), file));
+        Router.Builder routes = Router.builder().guard(read).route("POST", "/new-route", this::note);
         decisions.keySet().stream()
                 .map(route -> route.split(" ", 2))
                 .forEach(words -> routes.route(words[0], words[1], this::note));
         router = routes.build();
-        return tokens;
+        return read;
     }
 
     private Pending<Response> note(Request request) {
@@ -117,6 +119,28 @@ class RouteRightsTest {
         assertEquals(
                 NAMES.subList(0, 3),
                 allowed(name -> isAllowed("billing", route, "{'" + field + "':'" + name.replace("%3A", ":") + "'}")));
+    }
+
+    @Test
+    void aRedriveWithoutATargetSkipsTheOriginsThatTheTokenMayNotSendTo() {
+        assertFalse(isAllowed("billing", "POST /queues/billing:dead/redrive?at=n2", "{}"));
+        try (Sinkron node = Sinkron.inMemory()) {
+            RedriveScenarios queues = new RedriveScenarios(node);
+            for (String origin : List.of("billing:a", "orders", "shop:a")) {
+                queues.origin(origin, "billing:dead");
+                queues.queue("billing:dead").send(RedriveScenarios.letter(origin, "body"));
+            }
+            Router.Builder routes = Router.builder().guard(tokens);
+            new QueueRoutes(node.queues(), node.internals().clientQueues()).addTo(routes);
+            Request request = Request.of(
+                    "POST",
+                    "/queues/billing:dead/redrive",
+                    Map.of("Authorization", "Bearer billing")::get,
+                    new byte[0]);
+            String answer = new String(routes.build().handle(request).join().body(), StandardCharsets.UTF_8);
+            assertTrue(answer.contains("\"redriven\":2,\"skipped\":1") && answer.contains("send/shop:a"), answer);
+            assertEquals(1, node.queues().status("billing:dead").stats().ready());
+        }
     }
 
     @Test

@@ -227,7 +227,7 @@ class RepairCommandsTest {
         sms.receive(1, Duration.ZERO).get(0).reject("bounced");
         awaitEndOf(() -> json("queue stats sms").path("moving").asInt() > 0);
         String dead = json("queue stats sms").at("/settings/dead_letter").asText();
-        assertPrints("queue redrive " + dead, "Redrove 1 message from 'sinkron:dead:sms' to 'sms'.");
+        assertPrints("queue redrive " + dead, "Redrove 1 message from 'sinkron:dead:sms' to its queue.");
         assertEquals("hello", sms.receive(1, Duration.ofSeconds(20)).get(0).value());
         List.of("sms", dead).forEach(node.queues()::drop);
     }
@@ -254,11 +254,10 @@ class RepairCommandsTest {
 
         assertPrints("queue pause mails", "Paused 'mails', with 0 messages ready and 0 in flight.");
         String id = json("queue peek mails-dead").at("/messages/3/id").asText();
-        assertTrue(
-                run(0, "queue redrive mails-dead " + id).startsWith("Redrove 1 message from 'mails-dead' to 'mails'."));
+        assertTrue(run(0, "queue redrive mails-dead " + id)
+                .startsWith("Redrove 1 message from 'mails-dead' to its queue."));
         assertEquals(
                 2, json("queue redrive mails-dead --max 2").path("redriven").asInt());
-        assertTrue(run(1, "queue redrive mails").contains("dead letters of 0 queues; name the target with --to"));
         awaitEndOf(() -> mails.stats().ready() < 3
                 || json("queue stats mails-dead").path("moving").asInt() > 0);
         assertPrints("queue purge mails-dead", "Removed 1 message from 'mails-dead'.");
@@ -268,6 +267,17 @@ class RepairCommandsTest {
         assertEquals(
                 3, json("queue peek mails --state in-flight").path("messages").size());
         assertTrue(run(1, "queue purge mials").contains("no-such-queue"));
+    }
+
+    @Test
+    void aRedriveThatSkipsMessagesSaysWhyAndFails() {
+        node.queue("strays", Codec.utf8()).send("never died");
+        String error = run(1, "queue redrive strays");
+        assertTrue(
+                error.contains(
+                        "1 message can't return; name a target with --to. The header sinkron-dead-queue is missing"),
+                error);
+        node.queues().drop("strays");
     }
 
     @Test

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Sinkron;
 import io.sinkron.common.FeatureLevel;
+import io.sinkron.examples.api.RedriveScenarios;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Program;
 import io.sinkron.examples.testkit.Release;
@@ -116,6 +117,7 @@ class MixedClientsTest {
                             1,
                             present.queues()
                                     .purge("source", PurgeOptions.defaults().discardRedriven(true)));
+                    new RedriveScenarios(present).runAll();
                 }
                 return tour.out().stream()
                         .filter(line -> line.startsWith("level "))

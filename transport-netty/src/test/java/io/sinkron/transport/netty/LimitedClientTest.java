@@ -19,8 +19,11 @@ import io.sinkron.lock.JobTimer;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.Schedule;
 import io.sinkron.queue.ConsumerOptions;
+import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueConsumer;
+import io.sinkron.queue.QueueSettings;
+import io.sinkron.queue.RedriveResult;
 import io.sinkron.spi.ForwardingTransport;
 import io.sinkron.spi.Transport;
 import java.io.IOException;
@@ -120,6 +123,20 @@ class LimitedClientTest {
         assertEquals("rights", refused.field());
         String message = refused.getMessage();
         assertTrue(message.startsWith("The service 'billing'") && message.contains(missing), message);
+    }
+
+    @Test
+    void aRedriveSkipsTheOriginsThatTheServiceMayNotSendTo() {
+        for (String origin : List.of("shop:returned", "billing:returned")) {
+            member.queue(origin, Codec.utf8())
+                    .configure(QueueSettings.defaults().deadLetterQueue("billing:shared"));
+            member.queue("billing:shared", Codec.utf8()).send(Message.of("body").header("sinkron-dead-queue", origin));
+        }
+        RedriveResult result = billing.queues().redrive("billing:shared", 0);
+        assertEquals(List.of(1L, 1L), List.of(result.redriven(), result.skipped()));
+        assertTrue(result.reasons().get(0).contains("send/shop:returned"), result::toString);
+        assertEquals(1, member.queues().status("billing:shared").stats().ready());
+        assertRefused("shop:returned", () -> billing.queues().redrive("shop:returned", 0));
     }
 
     @Test

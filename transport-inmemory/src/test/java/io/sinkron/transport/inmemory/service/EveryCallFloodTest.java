@@ -40,6 +40,7 @@ import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -147,6 +148,10 @@ class EveryCallFloodTest {
                 t -> t.name().hashCode() % 2 == 0
                         ? t.queues().redriveAsync("q", "other", 1, BRIEF)
                         : t.queues().redriveAsync("q", "other", List.of(t.id), BRIEF));
+        all.put("QueueService.redriveAsync/3", t -> t.queues().redriveAsync("q", 1, BRIEF));
+        all.put(
+                "ClientQueues.redriveAsync/5",
+                t -> t.plain().redriveAsync("q", List.of(t.id), 0, Optional.empty(), BRIEF));
         all.put(
                 "ClientQueues.enqueueAsync/3",
                 t -> t.plain().enqueueAsync("q", List.of(Message.of(Bytes.utf8(t.body()))), BRIEF));
