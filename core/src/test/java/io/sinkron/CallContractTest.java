@@ -10,6 +10,7 @@ import io.sinkron.cluster.ClusterService;
 import io.sinkron.cluster.MembershipChange;
 import io.sinkron.lock.JobAdministration;
 import io.sinkron.lock.LockAdministration;
+import io.sinkron.lock.LockOwner;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockService;
 import io.sinkron.queue.ConsumerOptions;
@@ -163,6 +164,7 @@ class CallContractTest {
         others.put(ConsumerOptions.class, ConsumerOptions.defaults());
         others.put(QueueSettings.class, QueueSettings.defaults());
         others.put(LockRequest.class, LockRequest.exclusive("a"));
+        others.put(LockOwner.class, new LockOwner("a", "a"));
         others.put(Message.class, Message.of(new byte[] {1}));
         others.put(MembershipChange.class, MembershipChange.addVoter(NodeId.of("n2"), "127.0.0.1:7401"));
         others.put(MessageState.class, MessageState.READY);

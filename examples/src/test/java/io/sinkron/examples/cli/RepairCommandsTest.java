@@ -98,8 +98,8 @@ class RepairCommandsTest {
             views.put("page", count);
             assertPrints("cache show views page", ">> 4 >>", "value    " + count);
         }
-        node.cache("currencies", Codec.utf8(), Codec.utf8()).put("euro", "EUR \n");
-        assertPrints("cache show currencies euro", ">> 4 >>", "value    'EUR \\n'");
+        node.cache("symbols", Codec.utf8(), Codec.utf8()).put("euro", "EUR \n");
+        assertPrints("cache show symbols euro", ">> 4 >>", "value    'EUR \\n'");
         node.cache("typed", Codec.utf8(), Codec.of("spring-json", Bytes::array, Bytes::wrap))
                 .put("price", Bytes.utf8("\"EUR \" \t\r\n"));
         assertPrints("cache show typed price", ">> 4 >>", "value    \"EUR \"");
@@ -126,7 +126,7 @@ class RepairCommandsTest {
         assertTrue(run(1, "cache remove prodcuts tea").contains("No cache has the name 'prodcuts'"));
 
         awaitEndOf(() -> json("cache list").at("/caches/0/entries").asInt() != 1);
-        assertPrints("cache list", "CACHE +ENTRIES +BYTES +MAX-STORED-BYTES +EVICTIONS", "products +1 +\\d+ +- +0");
+        assertPrints("cache list", "CACHE +ENTRIES +BYTES +MAX-STORED-BYTES +EVICTIONS", "products +1 +\\d+ +- +0", ">> the caches of other tests >>");
         assertPrints("cache clear products", "Emptied 'products', which had 1 entry at its last count.");
         assertEquals(Optional.empty(), products.get("coffee"));
     }
