@@ -21,7 +21,7 @@ import org.jspecify.annotations.NullMarked;
  * caller makes the reads, and the scan keeps no bodies. Not thread-safe.
  */
 @NullMarked
-interface DeadLetterScan {
+abstract class DeadLetterScan {
     /**
      * A message that was found.
      *
@@ -40,14 +40,19 @@ interface DeadLetterScan {
         }
     }
 
+    /** Returns a scan for the messages with these ids, or for the {@code ready} oldest ones if there are no ids. */
+    static DeadLetterScan of(List<String> ids, long ready) {
+        return ids.isEmpty() ? new All(ready) : new Named(ids);
+    }
+
     /** Returns the read that must be made before the next message is known, if any. */
-    Optional<QueueOp.Peek> nextRead();
+    abstract Optional<QueueOp.Peek> nextRead();
 
     /** Takes the answer to {@link #nextRead}. */
-    void add(QueueAnswer.Peeked page);
+    abstract void add(QueueAnswer.Peeked page);
 
     /** Removes the next message. Returns empty at the end of the scan, or if a read must be made first. */
-    Optional<Letter> poll();
+    abstract Optional<Letter> poll();
 
     private static QueueOp.Peek after(Place place) {
         return new QueueOp.Peek(MessageState.READY, Optional.of(place), QueueOp.Redrive.MAX_STEP);
@@ -57,7 +62,7 @@ interface DeadLetterScan {
      * Finds a number of the oldest messages. A peek sorts by priority first, and a group may mix priorities. So the scan
      * reads each priority separately, holds at most one page of each, and merges them.
      */
-    final class All implements DeadLetterScan {
+    private static final class All extends DeadLetterScan {
         private static final int TOP_PRIORITY = 9;
 
         private final List<Deque<Letter>> pages = new ArrayList<>();
@@ -83,12 +88,12 @@ interface DeadLetterScan {
         }
 
         @Override
-        public Optional<QueueOp.Peek> nextRead() {
+        Optional<QueueOp.Peek> nextRead() {
             return left == 0 ? Optional.empty() : unread().map(DeadLetterScan::after);
         }
 
         @Override
-        public void add(QueueAnswer.Peeked page) {
+        void add(QueueAnswer.Peeked page) {
             int rank = (int) unread().orElseThrow().rank();
             int nextRank = page.next().isEmpty() ? TOP_PRIORITY + 1 : rank;
             for (Delivery message : page.messages()) {
@@ -106,7 +111,7 @@ interface DeadLetterScan {
         }
 
         @Override
-        public Optional<Letter> poll() {
+        Optional<Letter> poll() {
             if (left == 0 || unread().isPresent()) {
                 return Optional.empty();
             }
@@ -120,7 +125,7 @@ interface DeadLetterScan {
     }
 
     /** Finds the messages with given ids. It reads until it has them all, or the queue ends. */
-    final class Named implements DeadLetterScan {
+    private static final class Named extends DeadLetterScan {
         private final Set<String> missing;
         private final List<Letter> found = new ArrayList<>();
         private Optional<Place> place = Optional.of(new Place(0, 0));
@@ -130,12 +135,12 @@ interface DeadLetterScan {
         }
 
         @Override
-        public Optional<QueueOp.Peek> nextRead() {
+        Optional<QueueOp.Peek> nextRead() {
             return missing.isEmpty() ? Optional.empty() : place.map(DeadLetterScan::after);
         }
 
         @Override
-        public void add(QueueAnswer.Peeked page) {
+        void add(QueueAnswer.Peeked page) {
             for (Delivery message : page.messages()) {
                 if (missing.remove(message.id())) {
                     found.add(Letter.of(message));
@@ -146,7 +151,7 @@ interface DeadLetterScan {
         }
 
         @Override
-        public Optional<Letter> poll() {
+        Optional<Letter> poll() {
             return found.isEmpty() || nextRead().isPresent() ? Optional.empty() : Optional.of(found.remove(0));
         }
     }

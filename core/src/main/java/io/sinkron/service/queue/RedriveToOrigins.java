@@ -74,7 +74,7 @@ final class RedriveToOrigins {
     static void start(Operation<RedriveResult> call, String queue, List<String> ids, int max, Optional<Rights> rights) {
         call.send((id, deadline) -> new Call.Queue(id, deadline, queue, new QueueRequest.Describe()), answer -> {
             long ready = Refusals.expect(answer, Description.class).counted().ready();
-            DeadLetterScan scan = ids.isEmpty() ? new DeadLetterScan.All(ready) : new DeadLetterScan.Named(ids);
+            DeadLetterScan scan = DeadLetterScan.of(ids, ready);
             new RedriveToOrigins(call, queue, scan, max, rights).advance();
         });
     }
