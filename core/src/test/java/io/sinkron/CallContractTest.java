@@ -84,7 +84,7 @@ class CallContractTest {
             "whenOpen");
 
     /** Arguments that may have any value: what doesn't exist is no mistake of the caller's, and a long reason is cut. */
-    private static final Set<String> ANY = Set.of("session", "token", "tick", "reason");
+    private static final Set<String> ANY = Set.of("session", "token", "fencingToken", "tick", "reason");
 
     private Sinkron node;
 

@@ -126,7 +126,11 @@ class RepairCommandsTest {
         assertTrue(run(1, "cache remove prodcuts tea").contains("No cache has the name 'prodcuts'"));
 
         awaitEndOf(() -> json("cache list").at("/caches/0/entries").asInt() != 1);
-        assertPrints("cache list", "CACHE +ENTRIES +BYTES +MAX-STORED-BYTES +EVICTIONS", "products +1 +\\d+ +- +0", ">> the caches of other tests >>");
+        assertPrints(
+                "cache list",
+                "CACHE +ENTRIES +BYTES +MAX-STORED-BYTES +EVICTIONS",
+                "products +1 +\\d+ +- +0",
+                ">> the caches of other tests >>");
         assertPrints("cache clear products", "Emptied 'products', which had 1 entry at its last count.");
         assertEquals(Optional.empty(), products.get("coffee"));
     }
