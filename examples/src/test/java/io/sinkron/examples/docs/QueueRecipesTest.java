@@ -221,7 +221,7 @@ class QueueRecipesTest {
         MessageQueue<String> reports = queue("reports");
         Sinkron dying = cluster.addClient("scheduler");
         Instant due = Instant.ofEpochSecond(Instant.now().getEpochSecond() + 3);
-        Schedule once = after -> after.isBefore(due) ? due : after.plus(Duration.ofHours(1));
+        Schedule once = after -> after.isBefore(due) ? due : due.plus(Duration.ofHours(1));
         CompletableFuture<Void> sent = new CompletableFuture<>();
         Manual.call(recipe, "sendOnSchedule", dying, "sales", once, hangingAfterASend(reports, sent));
         JobTimer stock = Manual.call(recipe, "sendOnSchedule", node, "stock", once, reports);

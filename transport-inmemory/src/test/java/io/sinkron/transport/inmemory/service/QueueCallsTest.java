@@ -19,6 +19,7 @@ import io.sinkron.IdempotencyMismatchException;
 import io.sinkron.IndeterminateException;
 import io.sinkron.Refusal;
 import io.sinkron.UnavailableException;
+import io.sinkron.common.XxHash64;
 import io.sinkron.machine.cache.CacheRequest;
 import io.sinkron.machine.queue.QueueReply;
 import io.sinkron.machine.queue.QueueRequest;
@@ -216,19 +217,29 @@ class QueueCallsTest {
                 refusal.detail().contains("'" + Codec.longs().id() + "' of the queue 'q' failed on the message " + id));
     }
 
+    /** Leaves a plain message and its cache entry, as {@code sendLatest} did below feature level 4. */
+    private void sendEarlierVersion() {
+        String id = queue.send(Message.of("first").group("k").delay(ofMinutes(1)));
+        String key = "sinkron:latest:" + Long.toHexString(XxHash64.hash("q", 0)) + ":k";
+        node.sinkron.cache().put(Bytes.utf8(key), Bytes.utf8("1 " + id + " x"));
+    }
+
+    @Test
+    void aLatestSendReplacesAVersionOfAnEarlierLevel() {
+        sendEarlierVersion();
+        queue.sendLatest("k", "second", ofMinutes(2));
+        assertEquals(List.of("second"), delayed());
+    }
+
     @ParameterizedTest
-    @ValueSource(classes = {CacheRequest.Update.class, QueueOp.Reschedule.class})
+    @ValueSource(classes = {CacheRequest.Get.class, QueueOp.Reschedule.class})
     void aLatestSendThatCannotReplaceStillSendsAndWarns(Class<?> failing) {
-        node.answer(QueueOp.Enqueue.class, new Refusal.BadRequest("sendLatest", "the store is of an earlier release"))
-                .once();
-        queue.sendLatest("k", "first", ofSeconds(5));
+        sendEarlierVersion();
         node.answer(failing, UNAVAILABLE);
-        String id = queue.sendLatest("k", "second", ofSeconds(5));
-        assertAbout(
-                failing == CacheRequest.Update.class ? 2_500 : 5_000, node.timeoutMillis(CacheRequest.Update.class));
+        queue.sendLatest("k", "second", ofMinutes(2));
+        assertAbout(2_500, node.timeoutMillis(CacheRequest.Get.class));
         assertEquals(1, node.warnings("could not replace"));
-        assertEquals(
-                id, queue.peek(MessageState.DELAYED, "", 5).messages().get(1).id());
+        assertEquals(List.of("first", "second"), delayed());
     }
 
     @Test
