@@ -110,7 +110,8 @@ public record Message<T>(
 
     /**
      * Stores the message once, however often it is sent within the queue's
-     * {@linkplain QueueSettings#deduplicationWindow window}, 24 hours by default.
+     * {@linkplain QueueSettings#deduplicationWindow window}, 24 hours by default. The id stays used even if the
+     * message has been handled, cancelled or purged, or has expired.
      *
      * @param id 1 to 128 bytes of UTF-8
      * @return the changed copy

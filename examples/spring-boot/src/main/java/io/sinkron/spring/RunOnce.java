@@ -31,6 +31,17 @@ import org.springframework.scheduling.annotation.Scheduled;
  * at that instance. The finding ends after 15 minutes, when a run succeeds there, or when another instance finishes the
  * tick for which this instance is waiting.
  *
+ * <p>The observation's tag {@code outcome} has these values:
+ *
+ * <ul>
+ * <li>{@code ran}, {@code failed}: the method returned, or threw.
+ * <li>{@code stopped}: a shutdown ended the run, or the wait for the job's lock.
+ * <li>{@code taken}: another call has claimed this tick or a later one, or the job is paused.
+ * <li>{@code busy}: an earlier run was still in progress.
+ * <li>{@code ahead}: this machine's clock is too far ahead of the members'.
+ * <li>{@code unavailable}: the cluster refused the call, or was unavailable for a minute. The call throws.
+ * </ul>
+ *
  * <p>Operators can see, pause and rerun the job through {@link io.sinkron.lock.JobAdministration}. A rerun calls the
  * method on its scheduler, and repeats the latest tick.
  *
