@@ -93,7 +93,7 @@ final class Sample {
     }
 
     private static void install(Path file, String artifact, String extension) throws IOException {
-        assertTrue(Files.exists(file), () -> file + " is missing; see docs/contributing.md for this test's command");
+        assertTrue(Files.exists(file), () -> file + " is missing; see docs/internals/tests.md for the command");
         Path folder = Files.createDirectories(REPOSITORY.resolve("io/sinkron/" + artifact + "/" + VERSION));
         Files.copy(file, folder.resolve(artifact + "-" + VERSION + extension), REPLACE_EXISTING);
     }

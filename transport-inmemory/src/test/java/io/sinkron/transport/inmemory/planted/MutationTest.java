@@ -39,7 +39,7 @@ import org.pitest.mutationtest.engine.MutationDetails;
 
 /**
  * Measures the tests of the code between the API and the machines: which share of a seeded sample of mutants do they
- * kill? {@code docs/contributing.md} describes the method. PIT's own runner draws no sample, and bounds no mutant's time.
+ * kill? {@code docs/internals/tests.md} describes the method. PIT's own runner draws no sample, and bounds no mutant's time.
  */
 @Tag("long")
 @Tag("mutants")
