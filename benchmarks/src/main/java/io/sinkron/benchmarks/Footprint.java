@@ -48,7 +48,8 @@ public final class Footprint {
         Thread.sleep(WINDOW.toMillis());
         Duration idle = processorTime().minus(beforeWindow);
 
-        boolean leads = node.cluster().status().leader().stream().anyMatch(node.cluster().self()::equals);
+        boolean leads = node.cluster().status().leader().stream()
+                .anyMatch(node.cluster().self()::equals);
         System.out.printf(
                 Locale.ROOT,
                 "%s%s: start %d ms, %d threads, heap %.1f MiB, idle %.1f %% of a core%n",
