@@ -13,6 +13,7 @@ import org.jspecify.annotations.NullMarked;
  * @param state its state at this node
  * @param version the version of its value
  * @param isDirty whether main memory doesn't have that version yet
+ * @param isAbsent whether the copy only records that the key has no value: it was removed, has expired, or never had one
  */
 @NullMarked
-public record CacheLine(Bytes id, String cache, Bytes key, LineState state, long version, boolean isDirty) {}
+public record CacheLine(Bytes id, String cache, Bytes key, LineState state, long version, boolean isDirty, boolean isAbsent) {}

@@ -80,24 +80,29 @@ public final class CacheRepairs {
 
     /** Removes an entry, and returns whether the key had a value. */
     public CompletableFuture<Boolean> removeAsync(String cache, Bytes key, CallOptions options) {
+        return removeIfVersionAsync(cache, key, CacheRequest.ANY_VERSION, options);
+    }
+
+    /** Removes an entry if it has this version, and returns whether it did. */
+    public CompletableFuture<Boolean> removeIfVersionAsync(String cache, Bytes key, long version, CallOptions options) {
         return call(options, call -> {
             checkKey(key);
-            return remove(call, cache, key);
+            return remove(call, cache, key, version);
         });
     }
 
     /** Removes an entry, and retries if the cache is emptied before the removal is performed. */
-    private CompletableFuture<Boolean> remove(Operation<?> call, String cache, Bytes key) {
+    private CompletableFuture<Boolean> remove(Operation<?> call, String cache, Bytes key, long version) {
         return ifFounded(call, cache, false, (entries, generation) -> {
             CacheRequest removal = new CacheRequest.Update(
                     entries.line(generation, key),
-                    (present, clusterMillis) -> new Change.Remove(),
+                    (present, clusterMillis) -> version == CacheRequest.ANY_VERSION || present.filter(found -> found.version() == version).isPresent() ? new Change.Remove() : new Change.Keep(),
                     lines.maxValueBytes(),
                     Durability.BACKED_UP,
-                    LineCalls.remember(call, "remove", CacheRequest.ANY_VERSION));
+                    LineCalls.remember(call, "remove", version));
             return entries.write(call, removal)
                     .thenCompose(answer -> answer instanceof Outdated
-                            ? remove(call, cache, key)
+                            ? remove(call, cache, key, version)
                             : completedFuture(
                                     Refusals.expect(answer, Updated.class).effect() == Updated.Effect.REMOVED));
         });

@@ -25,7 +25,6 @@ import io.sinkron.machine.cache.LineState;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.service.CacheLine;
 import io.sinkron.service.LineStates;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -220,6 +219,7 @@ final class CacheRoutes {
         return Pending.of(node.internals().lineStatesAsync(cache, key, Input.options(request)))
                 .map(states -> Response.ok(w -> w.text("key", key.asUtf8())
                         .text("home", states.home().value())
+                        .flag("absent", ownLine(CacheKeys.unnamed(key)).filter(CacheLine::isAbsent).isPresent())
                         .object(
                                 "states",
                                 out -> everyNode(states)
@@ -237,8 +237,8 @@ final class CacheRoutes {
     }
 
     /** Lines are listed after an id, so this begins after the greatest text that is less than the id. */
-    private boolean hasLine(String id) {
-        byte[] bytes = id.getBytes(StandardCharsets.UTF_8);
+    private Optional<CacheLine> ownLine(Bytes id) {
+        byte[] bytes = id.array();
         int last = bytes.length - 1;
         byte[] before = Arrays.copyOf(bytes, bytes[last] == 0 ? last : last + 2);
         if (bytes[last] != 0) {
@@ -246,14 +246,18 @@ final class CacheRoutes {
             before[last + 1] = (byte) 0xFF;
         }
         return node.internals().cacheLines(Bytes.wrap(before), 1).stream()
-                .anyMatch(line -> line.id().equals(Bytes.wrap(bytes)));
+                .filter(line -> line.id().equals(id)).findFirst();
     }
 
     /** Returns a line's id as the text for {@code after}. Other bytes than UTF-8 would not come back as they are. */
     private static String cursor(Bytes id) {
         return id.at(0) != 0 && JsonWriter.isText(id.array())
                 ? id.asUtf8()
-                : HEX_CURSOR + HexFormat.of().formatHex(id.array());
+                : hexCursor(id);
+    }
+
+    private static String hexCursor(Bytes id) {
+        return HEX_CURSOR + HexFormat.of().formatHex(id.array());
     }
 
     private Bytes after(Request request) {
@@ -262,7 +266,7 @@ final class CacheRoutes {
             return Bytes.wrap(HexFormat.of().parseHex(given.substring(HEX_CURSOR.length())));
         }
         return Bytes.utf8(QueryName.of(request, "after")
-                .resolve(id -> Pending.of(hasLine(id)))
+                .resolve(id -> Pending.of(ownLine(Bytes.utf8(id)).isPresent()))
                 .join());
     }
 
@@ -298,6 +302,6 @@ final class CacheRoutes {
         }
         out.text("state", line.state().name())
                 .integer("version", line.version())
-                .flag("dirty", line.isDirty());
+                .flag("dirty", line.isDirty()).flag("absent", line.isAbsent()).text("cursor", hexCursor(line.id()));
     }
 }

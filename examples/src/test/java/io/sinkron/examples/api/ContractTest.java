@@ -93,6 +93,11 @@ abstract class ContractTest {
     }
 
     @Test
+    void aRemovalWithAVersionSparesEveryLaterValue() {
+        new NamedCacheScenarios(nodes).aRemovalWithAVersionSparesEveryLaterValue();
+    }
+
+    @Test
     void anAdministratorReleases() {
         locks.anAdministratorReleases();
     }

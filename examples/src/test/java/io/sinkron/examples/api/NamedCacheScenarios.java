@@ -61,6 +61,30 @@ final class NamedCacheScenarios extends ContractScenarios {
         assertEquals("8.00", any().call("GET", path + "/entries/coffee").is(200).text("value"));
     }
 
+    private boolean removeVersion(String path, long version) {
+        return any().call("POST", path + "/remove", "{'if_version':" + version + "}").is(200).body().path("deleted").asBoolean();
+    }
+
+    void aRemovalWithAVersionSparesEveryLaterValue() {
+        String name = fresh("rates");
+        String path = "/caches/" + name + "/entries/eur";
+        any().call("POST", path + "/remove", "{'if_version':1}").is(404, "no-such-cache");
+        CoherentCache<String, String> rates = nodes().library().cache(name, Codec.utf8(), Codec.utf8());
+        rates.put("eur", "1.07");
+        long first = any().call("GET", path).is(200).integer("version");
+        rates.put("eur", "1.08");
+        assertFalse(removeVersion(path, first));
+        rates.invalidateAll();
+        rates.put("eur", "1.09");
+        assertFalse(removeVersion(path, first));
+        any().call("POST", path + "/remove", "{}").is(400, "bad-request");
+
+        long latest = any().call("GET", path).is(200).integer("version");
+        assertTrue(removeVersion(path, latest));
+        assertEquals(Optional.empty(), rates.get("eur"));
+        assertFalse(removeVersion(path, latest));
+    }
+
     void keysAndValuesMayBeNumbersOrBytes() {
         String name = fresh("stock");
         String path = "/caches/" + name + "/entries/";
