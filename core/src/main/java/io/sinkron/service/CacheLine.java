@@ -16,4 +16,5 @@ import org.jspecify.annotations.NullMarked;
  * @param isAbsent whether the copy only records that the key has no value: it was removed, has expired, or never had one
  */
 @NullMarked
-public record CacheLine(Bytes id, String cache, Bytes key, LineState state, long version, boolean isDirty, boolean isAbsent) {}
+public record CacheLine(
+        Bytes id, String cache, Bytes key, LineState state, long version, boolean isDirty, boolean isAbsent) {}

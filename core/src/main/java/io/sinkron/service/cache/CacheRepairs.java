@@ -96,7 +96,11 @@ public final class CacheRepairs {
         return ifFounded(call, cache, false, (entries, generation) -> {
             CacheRequest removal = new CacheRequest.Update(
                     entries.line(generation, key),
-                    (present, clusterMillis) -> version == CacheRequest.ANY_VERSION || present.filter(found -> found.version() == version).isPresent() ? new Change.Remove() : new Change.Keep(),
+                    (present, clusterMillis) -> version == CacheRequest.ANY_VERSION
+                                    || present.filter(found -> found.version() == version)
+                                            .isPresent()
+                            ? new Change.Remove()
+                            : new Change.Keep(),
                     lines.maxValueBytes(),
                     Durability.BACKED_UP,
                     LineCalls.remember(call, "remove", version));

@@ -219,7 +219,11 @@ final class CacheRoutes {
         return Pending.of(node.internals().lineStatesAsync(cache, key, Input.options(request)))
                 .map(states -> Response.ok(w -> w.text("key", key.asUtf8())
                         .text("home", states.home().value())
-                        .flag("absent", ownLine(CacheKeys.unnamed(key)).filter(CacheLine::isAbsent).isPresent())
+                        .flag(
+                                "absent",
+                                ownLine(CacheKeys.unnamed(key))
+                                        .filter(CacheLine::isAbsent)
+                                        .isPresent())
                         .object(
                                 "states",
                                 out -> everyNode(states)
@@ -246,14 +250,13 @@ final class CacheRoutes {
             before[last + 1] = (byte) 0xFF;
         }
         return node.internals().cacheLines(Bytes.wrap(before), 1).stream()
-                .filter(line -> line.id().equals(id)).findFirst();
+                .filter(line -> line.id().equals(id))
+                .findFirst();
     }
 
     /** Returns a line's id as the text for {@code after}. Other bytes than UTF-8 would not come back as they are. */
     private static String cursor(Bytes id) {
-        return id.at(0) != 0 && JsonWriter.isText(id.array())
-                ? id.asUtf8()
-                : hexCursor(id);
+        return id.at(0) != 0 && JsonWriter.isText(id.array()) ? id.asUtf8() : hexCursor(id);
     }
 
     private static String hexCursor(Bytes id) {
@@ -302,6 +305,8 @@ final class CacheRoutes {
         }
         out.text("state", line.state().name())
                 .integer("version", line.version())
-                .flag("dirty", line.isDirty()).flag("absent", line.isAbsent()).text("cursor", hexCursor(line.id()));
+                .flag("dirty", line.isDirty())
+                .flag("absent", line.isAbsent())
+                .text("cursor", hexCursor(line.id()));
     }
 }

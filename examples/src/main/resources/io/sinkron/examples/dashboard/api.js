@@ -1,22 +1,19 @@
-// The HTTP API and the stream of events of the node that served this page. Paths are relative: the page works behind any reverse proxy.
+// The HTTP API of the node that served this page. Paths are relative: the page works behind any reverse proxy.
 
-const TOKEN = 'sinkron-token';
-const listeners = new Set();
-const states = new Set();
-const HISTORY_MILLIS = 15 * 60_000;
-const MAX_HISTORY = 20_000;
+const { authorization, noteAnswer } = require('./token.js');
 
-/** The events of the last 15 minutes, the oldest first. */
-const history = [];
-let isHistoryRead = false;
+/** A little longer than the server's own limit of 5 s for a call, so that its explanation arrives first. */
+const READ_MILLIS = 7_000;
+const ACTION_MILLIS = 20_000;
+const UNKNOWN = 'The action may or may not have taken effect, so check before you repeat it.';
 
-/** Whether the past events have arrived. Until then, an empty history doesn't mean that nothing has happened. */
-const hasHistory = () => isHistoryRead;
-
-/** An answer that is no success, as the server's problem document says it. */
+/** A request that has failed, as the server's problem document says it. The status is 0 if there was no answer. */
 class Problem extends Error {
-  constructor(status, problem) {
-    super(problem.detail ?? problem.title ?? `HTTP ${status}`);
+  constructor(status, problem, isAction) {
+    const text = problem.detail ?? problem.title ?? `The answer has the HTTP status ${status}.`;
+    // An error without a code comes from the network or a proxy, and the server may have got the request.
+    const isUnknown = isAction && (problem.outcome === 'unknown' || !problem.code && (status === 0 || status >= 500));
+    super(isUnknown ? `${text.replace(/\.$/, '')}. ${UNKNOWN}` : text);
     this.status = status;
     this.code = problem.code;
     this.problem = problem;
@@ -29,64 +26,52 @@ let gapMillis = 0;
 /** The time by the server's clock, which has stamped the events. */
 const serverNow = () => Date.now() + gapMillis;
 
-/** Notes the token's role from an answer of GET /cluster. The style sheet hides the elements whose data-needs is a higher one. */
-function noteRole(status) {
-  document.documentElement.dataset.role = status.token_role ?? 'admin';
-}
-
-/** Whether the token may see messages, and the keys and values of caches. */
-const mayRead = () => document.documentElement.dataset.role !== 'monitor';
-
-let askForToken = async () => null;
-
-/** Sets what asks the user for a token; it returns null if he gives none. */
-const onUnauthorized = ask => { askForToken = ask; };
-
+/** Sends a request with the token, and resolves when the answer begins. The options must have a signal that ends it. */
 async function send(path, options) {
-  const sent = sessionStorage.getItem(TOKEN);
-  const headers = { ...(sent && { Authorization: `Bearer ${sent}` }), ...options?.headers };
-  const response = await fetch(path, { ...options, headers, cache: 'no-store' });
+  const response = await fetch(path, { ...options, headers: { ...authorization, ...options.headers }, cache: 'no-store' });
   const gap = Date.parse(response.headers.get('Date')) + 1_000 - Date.now();
   gapMillis = Math.abs(gap) > 5_000 ? gap : 0;
-  if (response.status !== 401) return response;
-  // The user may have given a token while this request was under way.
-  if (sessionStorage.getItem(TOKEN) !== sent) return send(path, options);
-  const token = await askForToken();
-  if (!token) return response;
-  sessionStorage.setItem(TOKEN, token);
-  return send(path, options);
+  // The answer to a relayed request comes from a node that may have other tokens.
+  if (!/[?&]at=/.test(path)) noteAnswer(response.status);
+  return response;
 }
 
-async function json(path, options) {
-  const response = await send(path, options);
-  const text = await response.text();
-  const body = text ? JSON.parse(text) : null;
-  if (!response.ok) throw new Problem(response.status, body ?? {});
-  return body;
-}
-
-const get = (path, signal) => json(path, { signal });
-const post = (path, body = {}) => json(path, { method: 'POST', body: JSON.stringify(body), headers: { 'Content-Type': 'application/json' } });
-const remove = path => json(path, { method: 'DELETE' });
-
-/** Whether an optional route is there. */
-async function exists(path) {
+function parsed(text) {
   try {
-    return (await send(path, {})).ok;
+    return JSON.parse(text);
   } catch {
-    return false;
+    return null;
   }
 }
+
+/** Resolves to the JSON of the answer, or throws a Problem, within the timeout. */
+async function request(method, path, millis, body) {
+  const isAction = method !== 'GET';
+  const content = body && { body: JSON.stringify(body), headers: { 'Content-Type': 'application/json' } };
+  const [response, text] = await send(path, { method, signal: AbortSignal.timeout(millis), ...content })
+    .then(async begun => [begun, await begun.text()])
+    .catch(() => Promise.reject(new Problem(0, { detail: 'This node does not answer.' }, isAction)));
+  const answer = parsed(text);
+  if (!response.ok || !answer) throw new Problem(response.status, answer ?? {}, isAction);
+  return answer;
+}
+
+const get = (path, millis = READ_MILLIS) => request('GET', path, millis);
+const post = (path, body = {}) => request('POST', path, ACTION_MILLIS, body);
+const remove = path => request('DELETE', path, ACTION_MILLIS);
+
+/** Like get, but resolves to null if there is no such thing. */
+const find = path => get(path).catch(problem => problem.status === 404 ? null : Promise.reject(problem));
 
 /** A name as one segment of a path. */
 const segment = name => encodeURIComponent(name);
 
-/** The path of a queue or job. A browser resolves the segments . and .., so a request for such a name would reach another route. */
-const pathOf = kind => name => {
+/** The path of a named thing. A browser resolves the segments . and .., so a request for such a name would reach another route. */
+const pathOf = (kind, route = `${kind}s`) => name => {
   if (name === '.' || name === '..') throw new Error(`A browser can't address the ${kind} '${name}'`);
-  return `${kind}s/${segment(name)}`;
+  return `${route}/${segment(name)}`;
 };
-const [queuePath, jobPath] = [pathOf('queue'), pathOf('job')];
+const [lockPath, queuePath, jobPath, cachePath, keyPath] = [pathOf('lock'), pathOf('queue'), pathOf('job'), pathOf('cache'), pathOf('key', 'cache')];
 
 /** Reads all pages of a list. The path has a query already. */
 async function allPages(path) {
@@ -95,79 +80,4 @@ async function allPages(path) {
   return pages;
 }
 
-/** Calls the listener with every event {type, at_ms, node, …}; returns what ends that. */
-function listen(listener) {
-  listeners.add(listener);
-  return () => listeners.delete(listener);
-}
-
-/** Calls the listener with "live" or "lost" whenever that changes. */
-const onStream = listener => states.add(listener);
-
-let seen = new Set();
-const tell = state => states.forEach(listener => listener(state));
-
-function take(type, text) {
-  let event;
-  try {
-    event = { type, ...JSON.parse(text) };
-  } catch {
-    return;
-  }
-  // After a node's stream has broken its events come once more.
-  if (event.type !== 'lock' && event.type !== 'cache') {
-    if (seen.has(text)) return;
-    seen.add(text);
-  }
-  history.push(event);
-  isHistoryRead = true;
-  const oldest = serverNow() - HISTORY_MILLIS;
-  let gone = Math.max(0, history.length - MAX_HISTORY);
-  while (gone < history.length && history[gone].at_ms < oldest) gone++;
-  history.splice(0, gone);
-  if (!event.initial) listeners.forEach(listener => listener(event));
-}
-
-async function read(stream) {
-  const reader = stream.pipeThrough(new TextDecoderStream()).getReader();
-  let buffer = '';
-  for (;;) {
-    const { done, value } = await reader.read();
-    if (done) return;
-    buffer += value;
-    const blocks = buffer.split(/\r?\n\r?\n/);
-    buffer = blocks.pop();
-    for (const block of blocks) {
-      let type = 'message';
-      const data = [];
-      for (const line of block.split(/\r?\n/)) {
-        if (line.startsWith('event:')) type = line.slice(6).trim();
-        else if (line.startsWith('data:')) data.push(line.slice(5).trimStart());
-      }
-      if (data.length) take(type, data.join('\n'));
-    }
-  }
-}
-
-/** Reads the events of all nodes for as long as the page is open, and connects again after a loss. EventSource can't send a token. */
-async function stream() {
-  let pause = 250;
-  for (;;) {
-    try {
-      const response = await send('events?scope=cluster', {});
-      if (response.ok && response.body) {
-        tell('live');
-        pause = 250;
-        history.length = 0;
-        isHistoryRead = false;
-        seen = new Set();
-        await read(response.body);
-      }
-    } catch { /* the server is away: try again */ }
-    tell('lost');
-    await new Promise(resolve => setTimeout(resolve, pause));
-    pause = Math.min(5_000, pause * 2);
-  }
-}
-
-module.exports = { history, hasHistory, Problem, serverNow, noteRole, mayRead, onUnauthorized, get, post, remove, exists, segment, queuePath, jobPath, allPages, listen, onStream, stream };
+module.exports = { serverNow, send, get, find, post, remove, segment, lockPath, queuePath, jobPath, cachePath, keyPath, allPages };

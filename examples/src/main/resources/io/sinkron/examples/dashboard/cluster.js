@@ -1,6 +1,9 @@
 // The nodes: what is wrong, who leads, who owns what, and what happened in the last 15 minutes.
 
-const { get, history, hasHistory, segment, post, serverNow } = require('./api.js');
+const { get, segment, post, serverNow } = require('./api.js');
+const { history, hasHistory } = require('./events.js');
+const { confirm } = require('./dialogs.js');
+const { act } = require('./actions.js');
 const { h, s, show, bytes, number, count, clock, shortened } = require('./dom.js');
 const { headline, missing } = require('./findings.js');
 
@@ -23,7 +26,6 @@ const MEMBER_KINDS = {
   'snapshot-failed': 'disk', 'snapshot-refused': 'disk', 'disk-filling': 'disk', 'state-filling': 'disk', 'state-full': 'disk',
 };
 let box;
-let frame;
 /** What the last refresh could not read. */
 let unread = [];
 
@@ -163,7 +165,7 @@ async function refresh() {
     part('ring', 'shares of the nodes', ['queues', 'caches']),
     report.ready.queues ? part(`queues?limit=1000&timeout_ms=${PATIENCE_MILLIS}`, 'queues', ['queues']) : null,
     Promise.all(status.members.map(member => member.id === status.node ? status : !member.live || !member.http || isSilent(member) ? null
-      : get(`cluster?at=${segment(member.id)}`, AbortSignal.timeout(PATIENCE_MILLIS)).catch(() => null)))]);
+      : get(`cluster?at=${segment(member.id)}`, PATIENCE_MILLIS).catch(() => null)))]);
   unread = failed;
   showHeadline();
   const most = Math.max(...all.filter(Boolean).map(node => node.commit_index));
@@ -188,17 +190,15 @@ async function refresh() {
   }));
 }
 
-async function lead(id) {
-  if (await frame.confirm(`Make ${id} the leader?`, 'The current leader hands over once this member has caught up. Calls wait meanwhile, usually for a few milliseconds.', 'Hand over')) {
-    await frame.act(() => post('cluster/leader', { to: id }), answer => `${answer.leader} leads`);
-  }
-}
+const lead = id => act('lead', async () => {
+  if (!await confirm(`Make ${id} the leader?`, 'The current leader hands over once this member has caught up. Calls wait meanwhile, usually for a few milliseconds.', 'Hand over')) return null;
+  return `${(await post('cluster/leader', { to: id })).leader} leads`;
+});
 
 module.exports = {
   name: 'cluster',
   title: 'Cluster',
-  open(main, theFrame) {
-    frame = theFrame;
+  open(main) {
     unread = [];
     box = h('div', { class: 'page' },
       h('section', { class: 'headline' }),

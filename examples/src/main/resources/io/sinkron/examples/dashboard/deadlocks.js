@@ -1,6 +1,7 @@
 // A deadlock as a card: its ring, its sentence, and its text for a ticket.
 
-const { h, s, count, clock, copy, fitted, shortened } = require('./dom.js');
+const { h, s, count, dateTime, copy, fitted, shortened } = require('./dom.js');
+const { label } = require('./owners.js');
 
 /** Owners in a ring; a longer cycle has one stop for the rest. The sentence names all. */
 const MAX_OWNERS = 12;
@@ -64,17 +65,20 @@ function ticket(at, cycle) {
  * Returns the card of a deadlock.
  *
  * @param deadlock as GET /locks-graph lists it; without at_ms if its owners still wait
- * @param label returns the name of an owner
  */
-function deadlockCard({ at_ms: at, cycle: steps }, label) {
-  const cycle = steps.map(step => ({ ...step, name: step.label || label(step) }));
+function deadlockCard({ at_ms: at, cycle: steps }) {
+  const cycle = steps.map(step => ({ ...step, name: label(step) }));
   const isRefused = at !== undefined;
   return h('article', { class: 'card deadlock' },
     h('p', {}, isRefused
-      ? [h('b', { class: 'refused' }, shortened(cycle[0].name, 48)), ' was refused ', h('code', {}, shortened(cycle[0].waits_for, 48)), ` at ${clock(at)}: a cycle of ${count(cycle.length, 'owner')}.`]
+      ? [h('b', { class: 'refused' }, shortened(cycle[0].name, 48)), ' was refused ', h('code', {}, shortened(cycle[0].waits_for, 48)), ` on ${dateTime(at)}: a cycle of ${count(cycle.length, 'owner')}.`]
       : [h('b', { class: 'refused' }, count(cycle.length, 'owner')), ' wait for each other until one gives up or loses its lock.']),
     ring(cycle, isRefused),
     h('div', {}, sentence(cycle, isRefused), h('button', { class: 'small', onclick: event => copy(ticket(at, cycle), event.currentTarget) }, 'Copy as text')));
 }
 
-module.exports = { deadlockCard };
+/** Returns the card of the first deadlock, and those of the others folded away under a word such as "earlier". */
+const deadlockCards = ([first, ...others], word) => first && [deadlockCard(first),
+  others.length > 0 && h('details', {}, h('summary', {}, count(others.length, `${word} deadlock`)), h('div', { class: 'cards' }, others.map(deadlockCard)))];
+
+module.exports = { deadlockCards };

@@ -84,6 +84,16 @@ const pager = (text, previous, next) => (previous || next) && h('div', { class: 
 /** A term and its value, for a description list. */
 const fact = (term, ...value) => [h('dt', {}, term), h('dd', {}, value)];
 
+const MARKS = { ' ': '·', '\t': '→', '\r': '␍', '\n': '↵' };
+
+/** A block of text, with marks for the white space at its start and its end. A copy of it has the exact text. */
+function verbatim(text) {
+  const start = text.length - text.trimStart().length;
+  const end = Math.max(start, text.trimEnd().length);
+  const marked = blank => blank && h('span', { class: 'blank', title: 'White space', 'data-marks': blank.replace(/\s/g, each => MARKS[each] ?? '°') }, blank);
+  return h('pre', {}, marked(text.slice(0, start)), text.slice(start, end), marked(text.slice(end)));
+}
+
 /** Local date and time with seconds. */
 const dateTime = millis => new Date(millis).toLocaleString([], { dateStyle: 'medium', timeStyle: 'medium' });
 
@@ -100,6 +110,9 @@ const clock = millis => new Date(millis).toLocaleTimeString([], { hour: '2-digit
 function show(element, ...children) {
   const wanted = children.flat(Infinity).filter(child => child || child === 0).map(child => child instanceof Node ? child : document.createTextNode(child));
   const keyed = new Map([...element.children].filter(child => child.dataset.key).map(child => [child.dataset.key, child]));
+  const wantedKeys = new Set(wanted.map(next => next.dataset?.key));
+  // Otherwise all that follow would be moved, and lose the focus.
+  keyed.forEach((child, key) => wantedKeys.has(key) || child.remove());
   wanted.forEach((next, index) => {
     const here = element.childNodes[index];
     const known = next.dataset?.key ? keyed.get(next.dataset.key) : here?.dataset?.key ? null : here;
@@ -108,7 +121,7 @@ function show(element, ...children) {
       return;
     }
     if (known !== here) element.insertBefore(known, here);
-    change(known, next);
+    if (known !== next) change(known, next);
   });
   while (element.childNodes.length > wanted.length) element.lastChild.remove();
 }
@@ -147,4 +160,4 @@ async function copy(text, button) {
   setTimeout(() => { button.textContent = label; }, 1_500);
 }
 
-module.exports = { h, s, duration, brief, bytes, number, count, shortened, fitted, pager, fact, clock, dateTime, relative, show, copy };
+module.exports = { h, s, duration, brief, bytes, number, count, shortened, fitted, pager, fact, verbatim, clock, dateTime, relative, show, copy };

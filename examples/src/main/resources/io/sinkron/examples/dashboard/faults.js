@@ -2,6 +2,7 @@
 
 const { get, post, segment } = require('./api.js');
 const { h, show } = require('./dom.js');
+const { act } = require('./actions.js');
 
 const ACTIONS = {
   running: [['kill', 'Kill', 'as a power failure would'], ['isolate', 'Cut off', 'no message gets in or out'], ['pause', 'Pause', 'messages and disk stand still, as in a long garbage collection']],
@@ -11,17 +12,18 @@ const ACTIONS = {
 };
 const TEXT = { running: 'runs', killed: 'is dead', isolated: 'is cut off', paused: 'is paused' };
 let box;
-let frame;
 
 /** The page comes from one of the nodes: when that one goes, the page moves to another. */
-async function run(node, action, title) {
-  const answer = await frame.act(() => post(`demo/faults/${segment(node.id)}/${action}`), `${node.id}: ${title.toLowerCase()}`);
-  if (!answer?.next || action !== 'kill') return;
-  // All nodes are on one machine, and only the browser knows the name by which it reaches that machine.
-  const next = new URL('#faults', answer.next);
-  next.hostname = location.hostname;
-  setTimeout(() => location.replace(next), 400);
-}
+const run = (node, action, title) => act(`fault ${node.id}`, async () => {
+  const answer = await post(`demo/faults/${segment(node.id)}/${action}`);
+  if (answer.next && action === 'kill') {
+    // All nodes are on one machine, and only the browser knows the name by which it reaches that machine.
+    const next = new URL('#faults', answer.next);
+    next.hostname = location.hostname;
+    setTimeout(() => location.replace(next), 400);
+  }
+  return `${node.id}: ${title.toLowerCase()}`;
+});
 
 async function refresh() {
   const { nodes } = await get('demo/faults');
@@ -36,8 +38,7 @@ async function refresh() {
 module.exports = {
   name: 'faults',
   title: 'Break it',
-  open(main, theFrame) {
-    frame = theFrame;
+  open(main) {
     box = h('div', { class: 'page' },
       h('section', { class: 'headline' }, h('h1', {}, 'Break it'),
         h('p', {}, 'Each node has its own log on disk and talks to the others over TCP. Break one and watch the other pages: locks stay held, no acknowledged message is lost, and another node leads within a second or two.')),

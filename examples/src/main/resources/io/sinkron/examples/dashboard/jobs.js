@@ -2,6 +2,10 @@
 
 const { get, post, allPages, segment, jobPath, serverNow } = require('./api.js');
 const { h, show, count, number, duration, shortened, pager, fact, dateTime, relative } = require('./dom.js');
+const { confirm } = require('./dialogs.js');
+const { refreshAll } = require('./follow.js');
+const { act } = require('./actions.js');
+const { openPanel } = require('./panel.js');
 const { card, listed } = require('./findings.js');
 
 const ROWS = 25;
@@ -11,10 +15,11 @@ const MAX_LOCKS = 200;
 const RERUN_MILLIS = 65_000;
 
 let box;
-let frame;
 let prefix = '';
 let page = 0;
 let troubledCount = 0;
+/** The jobs at the top of the table; null until the page or a search has been loaded. */
+let leading = null;
 /** The reruns that this tab has requested, by the job's name. */
 const reruns = new Map();
 
@@ -58,11 +63,14 @@ function headline(jobs, hasMore, troubled, unasked) {
     unasked.length > 0 && h('p', { class: 'faint' }, `This node can't ask ${listed(unasked)} for findings.`)];
 }
 
-async function rerun(name) {
-  if (!await frame.confirm(`Run ${name} again?`, 'This repeats its latest tick, even if that has succeeded and the job otherwise runs at most once.', 'Run again')) return;
-  const job = await frame.act(() => post(`${jobPath(name)}/run`), 'A run is requested');
-  if (job) reruns.set(name, { token: job.last_run?.token ?? 0, at: serverNow() });
-}
+const rerun = name => act(`job ${name}`, async () => {
+  if (!await confirm(`Run ${name} again?`, 'This repeats its latest tick, even if that has succeeded and the job otherwise runs at most once.', 'Run again')) return null;
+  const job = await post(`${jobPath(name)}/run`);
+  reruns.set(name, { token: job.last_run?.token ?? 0, at: serverNow() });
+  return `A run of ${name} is requested`;
+});
+
+const pause = (name, action) => act(`job ${name}`, async () => `${name} is ${(await post(`${jobPath(name)}/${action}`)).paused ? 'paused' : 'resumed'}`);
 
 /** Says whether an instance has picked a request up, until the job's following run. */
 function rerunText(job) {
@@ -76,15 +84,17 @@ function rerunText(job) {
   return null;
 }
 
-function openDetails({ name, job, tick }) {
+async function details(name) {
+  const [records, { ticks }] = await Promise.all([readRecords(name), get(`ticks?limit=1&prefix=${segment(name)}`)]);
+  const [job, tick] = [records?.get(name), ticks.find(each => each.name === name)];
+  if (!job && !tick) return h('p', {}, 'This job has no record and no last tick.');
   const part = (title, run) => run && [h('h3', {}, title), h('dl', {},
     fact('Outcome', run.outcome), fact('Tick', tickText(run.tick)), fact('Started', dateTime(run.began_at_ms)),
     run.duration_ms !== undefined && fact('Duration', duration(run.duration_ms)),
     fact('Node', run.node), run.host && fact('Host', run.host), run.error && fact('Error', h('code', {}, run.error)))];
-  frame.closeDetails();
-  frame.details(name,
-    h('dl', {}, tick && [fact('Last tick', tickText(tick.tick)), fact('Recorded', dateTime(tick.began_at_ms))], job?.next_due_ms && fact('Next due', dateTime(job.next_due_ms))),
-    part('Last run', job?.last_run), part('Last success', job?.last_success), part('Last failure', job?.last_failure));
+  return [
+    h('dl', {}, job?.paused && fact('State', 'paused'), tick && [fact('Last tick', tickText(tick.tick)), fact('Recorded', dateTime(tick.began_at_ms))], job?.next_due_ms && fact('Next due', dateTime(job.next_due_ms))),
+    part('Last run', job?.last_run), part('Last success', job?.last_success), part('Last failure', job?.last_failure)];
 }
 
 function stateCell({ job, findings }) {
@@ -112,7 +122,7 @@ function buttons({ name, job, tick, lock }) {
   const [action, label] = job?.paused ? ['resume', 'Resume'] : ['pause', 'Pause'];
   const canRun = (tick || job.last_run) && !job?.paused && !job?.run_requested_at_ms && !lock?.holders.length;
   return h('div', { class: 'buttons', 'data-needs': 'write' },
-    h('button', { class: 'small', onclick: () => frame.act(() => post(`${jobPath(name)}/${action}`), `The job is ${action}d`) }, label),
+    h('button', { class: 'small', onclick: () => pause(name, action) }, label),
     h('button', { class: 'small danger', 'data-needs': 'admin', disabled: !canRun, onclick: () => rerun(name) }, 'Rerun'));
 }
 
@@ -120,7 +130,7 @@ function row(entry, hasRecords) {
   const { name, job, tick } = entry;
   const failure = job?.last_failure;
   return h('tr', { 'data-key': name },
-    h('td', { class: 'text', title: name }, h('button', { class: 'link', onclick: () => openDetails(entry) }, shortened(name, 60))),
+    h('td', { class: 'text', title: name }, h('button', { class: 'link', onclick: () => openPanel(name, () => details(name)) }, shortened(name, 60))),
     stateCell(entry), lastRunCell(entry),
     h('td', {}, job?.last_success && when(job.last_success.began_at_ms)),
     h('td', { class: 'text' }, failure && [when(failure.began_at_ms), h('small', { title: failure.error }, shortened(failure.error?.split(' at ')[0] ?? failure.outcome, 48))]),
@@ -135,7 +145,11 @@ async function refresh() {
   const troubled = new Set([...namesOf(job => job.failing || job.overdue), ...findings.map(finding => finding.subject)]);
   // The count of a job's attempts is stored as a tick, but is no job.
   const others = [...namesOf(() => true), ...ticks.names.filter(name => !name.endsWith('#attempts'))].sort();
-  const names = [...new Set([...troubled, ...namesOf(job => job.paused || reruns.has(job.name)), ...others])];
+  // No row may move under the pointer, so a job stays at the top, and joins it only while the table is not in use.
+  leading ??= new Set([...troubled, ...namesOf(job => job.paused || reruns.has(job.name))]);
+  if (!box.querySelector('tbody:hover')) troubled.forEach(name => leading.add(name));
+  const all = new Set([...others, ...troubled]);
+  const names = [...new Set([...leading, ...all])].filter(name => all.has(name));
   page = Math.max(0, Math.min(page, Math.ceil(names.length / ROWS) - 1));
   const [first, end] = [page * ROWS, Math.min(names.length, (page + 1) * ROWS)];
   const shown = names.slice(first, end);
@@ -144,7 +158,7 @@ async function refresh() {
   }, records !== null)));
   const turn = step => () => {
     page += step;
-    frame.refresh();
+    refreshAll();
   };
   const cards = [...findings.filter(finding => shown.includes(finding.subject)), ...report.findings.filter(finding => finding.code === 'data-missing')];
   show(box.querySelector('.headline'), headline(names.length, ticks.hasMore, troubled.size, report.not_asked), cards.length > 0 && h('ul', { class: 'findings' }, cards.map(card)));
@@ -157,15 +171,16 @@ async function refresh() {
 
 function search(event) {
   prefix = event.target.value;
+  leading = null;
   page = 0;
-  frame.refresh();
+  refreshAll();
 }
 
 module.exports = {
   name: 'jobs',
   title: 'Jobs',
-  open(main, theFrame) {
-    frame = theFrame;
+  open(main) {
+    leading = null;
     box = h('div', { class: 'page' },
       h('section', { class: 'headline' }),
       h('section', { class: 'parts' },

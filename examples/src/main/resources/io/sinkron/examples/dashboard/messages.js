@@ -1,11 +1,13 @@
 // The panel with the messages or the dead letters of a queue, page by page.
 
-const { get, post, remove, segment, queuePath, serverNow } = require('./api.js');
-const { h, show, count, number, shortened, pager, dateTime, relative, copy, fact } = require('./dom.js');
+const { get, find, post, remove, segment, queuePath, serverNow } = require('./api.js');
+const { h, show, count, number, shortened, pager, dateTime, relative, copy, fact, verbatim } = require('./dom.js');
+const { confirm } = require('./dialogs.js');
+const { act } = require('./actions.js');
+const { openPanel } = require('./panel.js');
+const { confirmTarget, redrive } = require('./redrive.js');
 
 const PAGE = 50;
-/** The most ids that one redrive takes. */
-const MAX_IDS = 500;
 /** Requests that one page may take to find a queue's dead letters among those of others. */
 const MAX_REQUESTS = 50;
 const VIEWS = { ready: 'ready', delayed: 'delayed', in_flight: 'in flight', dead: 'dead' };
@@ -13,8 +15,8 @@ const VIEWS = { ready: 'ready', delayed: 'delayed', in_flight: 'in flight', dead
 const origin = message => message.headers['sinkron-dead-queue'];
 
 /** A dead-letter queue may not exist before its first message, so a queue that is missing is empty. */
-const peek = (queue, state, after, limit) => get(`${queuePath(queue)}/messages?state=${state}&limit=${limit}${after ? `&after=${segment(after)}` : ''}`)
-  .catch(problem => problem.status === 404 ? { messages: [] } : Promise.reject(problem));
+const peek = async (queue, state, after, limit) =>
+  await find(`${queuePath(queue)}/messages?state=${state}&limit=${limit}${after ? `&after=${segment(after)}` : ''}`) ?? { messages: [] };
 
 /** A page of a queue's dead letters. Other queues may share its dead-letter queue. */
 async function deadLetters(queue, after) {
@@ -40,15 +42,16 @@ async function allDeadIds(queue) {
   return ids;
 }
 
-async function redrive(from, to, ids) {
-  for (let first = 0; first < ids.length; first += MAX_IDS) await post(`${queuePath(from)}/redrive`, { to, ids: ids.slice(first, first + MAX_IDS) });
-  return ids;
-}
-
-function explanation(queue) {
-  const died = `${count(queue.dead, 'message')} died since the queue was created.`;
-  if (!queue.settings.dead_letter) return died;
-  return [`${died} These are the ones that are ready in `, h('code', {}, queue.settings.dead_letter), '.', queue.moving > 0 && ` ${count(queue.moving, 'message')} could not move yet.`];
+/**
+ * Says what a view lists, and where the messages are that a user may miss in it.
+ *
+ * @param holder the statistics of the queue that has the listed messages; null if it doesn't exist
+ */
+function explanation(queue, view, holder, isDeadLetterQueue) {
+  const moving = each => each?.moving > 0 && ` Waiting in ${each.queue} to move to another queue, and listed there as delayed: ${number(each.moving)}.`;
+  if (view !== 'dead') return ['Viewing messages does not consume them.', moving(queue)];
+  return [isDeadLetterQueue && h('b', {}, 'The dead letters of other queues are listed under "ready". '), `${count(queue.dead, 'message')} died in this queue since it was created.`,
+    queue.settings.dead_letter && [' These are the ones that are ready in ', h('code', {}, queue.settings.dead_letter), '.'], moving(queue), moving(holder)];
 }
 
 /** A dead letter has a new id and no deliveries. It arrives right after its last failure, which a Java consumer logs with the queue's name. */
@@ -77,7 +80,7 @@ function line(message, queue, view, deliverNow) {
   // A redriven message keeps the headers of its death.
   const isDead = view === 'dead' || (origin(message) ?? queue) !== queue;
   const isMoving = view === 'delayed' && !message.visible_until_ms;
-  return h('details', { class: 'message' },
+  return h('details', { class: 'message', 'data-key': `${view} ${message.id}` },
     h('summary', {}, view !== 'in_flight' && h('input', { type: 'checkbox', 'data-needs': 'write', value: message.id, 'aria-label': `Select ${shortened(text, 40)}` }), h('code', {}, shortened(text, 60)),
       reason && h('span', { class: 'reason' }, shortened(reason, 120)),
       view === 'delayed' && !isMoving && dueLine(message, deliverNow)),
@@ -86,96 +89,93 @@ function line(message, queue, view, deliverNow) {
       (message.deliveries > 0 || !(reason || isMoving)) && fact(reason ? 'Deliveries from this queue' : 'Deliveries', message.deliveries),
       fact('Priority', message.priority), message.group && fact('Group', message.group),
       Object.entries(message.headers).map(([name, value]) => fact(name, value))),
-    h('pre', {}, message.body ?? message.body_base64));
+    verbatim(message.body ?? message.body_base64));
 }
 
 /**
  * Shows messages without delivering them, and moves or cancels them.
  *
  * @param view ready, delayed, in_flight or dead
+ * @param overview returns what only the list of all queues can tell: the text for the number of dead letters that wait, and isDeadLetterQueue
  */
-function openMessages(frame, name, view) {
-  const views = h('div', { class: 'buttons left' });
-  const about = h('p', { class: 'about faint' });
+function openMessages(name, view, overview) {
   const list = h('div', { oninput: showActions });
-  const pages = h('div');
   const actions = h('div', { class: 'actions', 'data-needs': 'write' });
-  let queue;
-  let messages = [];
-  /** Where each page up to the present one begins. */
-  let cursors = [''];
-  let loads = 0;
-  let isBusy = false;
+  const pages = h('div');
+  const footer = h('div', { class: 'footer' }, pages, actions);
+  const target = h('input', { 'aria-label': 'Queue that gets the messages', pattern: String.raw`.*\S.*` });
+  /** The view and the page that the user has chosen. The cursors say where each page up to that one begins. */
+  let wanted = { view, cursors: [''] };
+  /** The queue, the view and the messages that the list shows. Actions apply to these. */
+  let shown;
 
-  const selected = () => [...list.querySelectorAll('input:checked')].map(box => box.value);
+  const turnTo = (nextView, cursors) => () => {
+    wanted = { view: nextView, cursors };
+    refresh();
+  };
+  const change = action => act(`messages ${name}`, action);
 
-  async function load(nextView, nextCursors) {
-    const mine = ++loads;
-    try {
-      const now = await get(queuePath(name));
-      const after = nextCursors.at(-1);
-      const page = nextView !== 'dead' ? await peek(name, nextView, after, PAGE) : now.settings.dead_letter ? await deadLetters(now, after) : { messages: [] };
-      if (mine !== loads) return;
-      [queue, view, cursors, messages] = [now, nextView, nextCursors, page.messages];
-      show(views, Object.entries(VIEWS).map(([key, title]) => h('button', { class: 'small', 'aria-pressed': String(key === view), onclick: () => load(key, ['']) }, `${title} ${number(queue[key])}`)));
-      show(about, view === 'dead' ? explanation(queue) : 'Viewing messages does not consume them.');
-      list.replaceChildren(...messages.map(message => line(message, name, view, deliverNow)), messages.length ? '' : page.next ? 'None on this page' : 'No messages');
-      show(pages, pager(`Page ${cursors.length}`, cursors.length > 1 && (() => load(view, cursors.slice(0, -1))), page.next && (() => load(view, [...cursors, page.next]))));
-      showActions();
-    } catch (problem) {
-      if (mine === loads) show(about, problem.message);
+  async function load() {
+    const { view, cursors } = wanted;
+    const queue = await get(queuePath(name));
+    const from = view === 'dead' ? queue.settings.dead_letter : name;
+    const [page, holder] = view !== 'dead' ? [await peek(name, view, cursors.at(-1), PAGE)]
+      : from ? await Promise.all([deadLetters(queue, cursors.at(-1)), find(queuePath(from))]) : [{ messages: [] }];
+    const { dead, isDeadLetterQueue } = overview();
+    const isWhole = view === 'dead' && cursors.length === 1 && !page.next;
+    const amount = key => key !== 'dead' ? number(queue[key]) : isWhole ? number(page.messages.length) : dead;
+    const none = page.next || cursors.length > 1 ? 'None on this page' : view === 'dead' ? 'No dead letter of this queue is ready' : `No message is ${VIEWS[view]}`;
+    shown = { queue, view, from, messages: page.messages };
+    show(list, page.messages.map(message => line(message, name, view, deliverNow)), !page.messages.length && none);
+    show(pages, pager(`Page ${cursors.length}`, cursors.length > 1 && turnTo(view, cursors.slice(0, -1)), page.next && turnTo(view, [...cursors, page.next])));
+    showActions();
+    return [
+      h('div', { class: 'buttons left' }, Object.entries(VIEWS).map(([key, title]) => h('button', { class: 'small', 'aria-pressed': String(key === view), onclick: turnTo(key, ['']) }, `${title} ${amount(key)}`))),
+      h('p', { class: 'about faint' }, explanation(queue, view, holder, isDeadLetterQueue)),
+      list, footer];
+  }
+
+  const cancel = (from, ids) => change(async () => {
+    if (!await confirm(`Cancel ${count(ids.length, 'message')}?`, `They are removed from ${from} and can't be brought back.`, 'Cancel messages')) return null;
+    let cancelled = 0;
+    const text = () => `${count(cancelled, 'message')} cancelled`;
+    for (const id of ids) {
+      const answer = await remove(`${queuePath(from)}/messages/${segment(id)}`).catch(problem => Promise.reject(cancelled ? new Error(`${text()} before an error. ${problem.message}`) : problem));
+      if (answer.cancelled) cancelled++;
     }
-  }
+    if (cancelled < ids.length) throw new Error(`${text()}; ${ids.length - cancelled} had gone or were in flight`);
+    return text();
+  });
 
-  /** Loads again after a failure too: a part of the messages may have gone. */
-  async function change(action, done) {
-    isBusy = true;
-    showActions();
-    await frame.act(action, done);
-    isBusy = false;
-    showActions();
-    await load(view, cursors);
-  }
+  const deliverNow = message => change(async () => {
+    if ((await post(`${queuePath(name)}/messages/${segment(message.id)}/reschedule`, { delay_ms: 0 })).rescheduled) return 'The message is ready';
+    throw new Error('The message has gone, or is already in flight');
+  });
 
-  async function cancel(from, ids) {
-    if (!await frame.confirm(`Cancel ${count(ids.length, 'message')}?`, `They are removed from ${from} and can't be brought back.`, 'Cancel messages')) return;
-    await change(async () => {
-      let cancelled = 0;
-      for (const id of ids) if ((await remove(`${queuePath(from)}/messages/${segment(id)}`)).cancelled) cancelled++;
-      return cancelled;
-    }, cancelled => `${count(cancelled, 'message')} cancelled${cancelled < ids.length ? `; ${ids.length - cancelled} had gone or were in flight` : ''}`);
-  }
-
-  const deliverNow = message => change(() => post(`${queuePath(name)}/messages/${segment(message.id)}/reschedule`, { delay_ms: 0 }),
-    answer => answer.rescheduled ? 'The message is ready' : 'The message has gone, or is already in flight');
-
-  function move(ids) {
-    const field = actions.querySelector('input');
-    const to = field.value;
-    if (field.reportValidity()) change(() => ids ? redrive(name, to, ids) : post(`${queuePath(name)}/redrive`, { to }), `Messages move to ${to}`);
-  }
+  const move = ids => target.reportValidity() && change(async () => {
+    const to = target.value.trim() || undefined;
+    return (!to || await confirmTarget(name, to, ids)) && redrive(name, ids, to);
+  });
 
   function showActions() {
-    const ids = selected();
-    const from = view === 'dead' ? queue.settings.dead_letter : name;
-    const button = (text, kind, onclick, isPossible = ids.length > 0) => h('button', { class: `small ${kind}`, disabled: isBusy || !isPossible, onclick }, text);
-    const sendBack = findIds => change(async () => redrive(from, name, await findIds()), sent => `Redrive of ${count(sent.length, 'message')} to ${name}`);
+    const { queue, view, from, messages } = shown;
+    const ids = [...list.querySelectorAll('input:checked')].map(box => box.value);
+    const button = (text, kind, onclick, isPossible = ids.length > 0) => h('button', { class: `small ${kind}`, disabled: !isPossible, onclick }, text);
+    const row = (key, ...content) => h('div', { class: 'buttons left', 'data-key': key }, content);
     const selectPage = () => {
       list.querySelectorAll('input').forEach(box => { box.checked = ids.length < messages.length; });
       showActions();
     };
-    const origins = new Set(messages.map(origin));
+    const canReturn = messages.some(message => (origin(message) ?? name) !== name);
+    Object.assign(target, { required: !canReturn, placeholder: canReturn ? 'Each to its own queue, or all to…' : 'To the queue…' });
     show(actions, messages.length > 0 && view !== 'in_flight' && [
-      h('div', { class: 'buttons left' }, button(ids.length < messages.length ? 'Select page' : 'Select none', '', selectPage, true), button(`Cancel ${ids.length} selected`, 'danger', () => cancel(from, ids))),
-      view === 'dead' && h('div', { class: 'buttons left' }, button(`Redrive ${ids.length} selected`, '', () => sendBack(() => ids)), button('Redrive all', 'primary', () => sendBack(() => allDeadIds(queue)), true)),
-      view === 'ready' && h('div', { class: 'buttons left' },
-        h('input', { placeholder: 'To the queue…', 'aria-label': 'Queue that gets the messages', required: true, value: origins.size === 1 && origin(messages[0]) }),
-        button(`Move ${ids.length} selected`, '', () => move(ids)), button('Move all ready', '', () => move(null), true))]);
+      row('select', button(ids.length < messages.length ? 'Select page' : 'Select none', '', selectPage, true), button(`Cancel ${ids.length} selected`, 'danger', () => cancel(from, ids))),
+      view === 'dead' && row('redrive', button(`Redrive ${ids.length} selected`, '', () => change(() => redrive(from, ids, name))),
+        button('Redrive all', 'primary', () => change(async () => redrive(from, await allDeadIds(queue), name)), true)),
+      view === 'ready' && [target, row('move', button(`Move ${ids.length} selected`, '', () => move(ids)), button('Move all ready', '', () => move(null), true))]]);
   }
 
-  frame.closeDetails();
-  frame.details(name, views, about, list, h('div', { class: 'footer' }, pages, actions));
-  load(view, cursors);
+  const refresh = openPanel(name, load);
 }
 
 module.exports = { openMessages };

@@ -1,7 +1,11 @@
 // How messages flow through each queue.
 
-const { allPages, post, remove, queuePath, mayRead } = require('./api.js');
+const { allPages, post, remove, queuePath } = require('./api.js');
 const { h, s, show, duration, number, count, shortened, pager } = require('./dom.js');
+const { mayRead } = require('./token.js');
+const { confirm } = require('./dialogs.js');
+const { act } = require('./actions.js');
+const { openPanel } = require('./panel.js');
 const { charts, record, isDue, perSecond } = require('./charts.js');
 const { openMessages } = require('./messages.js');
 
@@ -19,12 +23,11 @@ const COLUMNS = {
   Ready: queue => queue.ready,
   'In flight': queue => queue.in_flight,
   Delayed: queue => queue.delayed,
-  Dead: queue => queue.dead,
+  Dead: queue => queue.dead_waiting,
   Oldest: queue => queue.oldest_age_ms,
 };
 
 let box;
-let frame;
 let filter = '';
 let order = 'State';
 let isReversed = false;
@@ -63,6 +66,15 @@ function sample() {
   sampled = { at, queues: byName };
 }
 
+/** The number of a queue's messages in a view. The statistics give only a limit for its part of a shared dead-letter queue. */
+const amountOf = (queue, view) => view === 'dead' ? queue.dead_waiting : queue[view];
+const amountText = (queue, view) => `${view === 'dead' && queue.dead_waiting && sources.get(queue.settings.dead_letter).length > 1 ? '≤ ' : ''}${number(amountOf(queue, view))}`;
+
+const showMessages = (name, view) => openMessages(name, view, () => {
+  const queue = queues.find(each => each.queue === name);
+  return { dead: queue ? amountText(queue, 'dead') : '0', isDeadLetterQueue: sources.has(name) };
+});
+
 const pipe = rate => 1.5 + Math.min(13, Math.sqrt(rate) * 1.3);
 
 /** Where the stages of a flow are, so that its text is readable in a card and on a telephone. */
@@ -74,19 +86,19 @@ function flow(queue, { enqueued = 0, acked = 0, dead = 0 }) {
   const at = narrow.matches ? NARROW : WIDE;
   const opener = view => ({
     tabindex: 0, role: 'button',
-    onclick: () => openMessages(frame, queue.queue, view), onkeydown: event => (event.key === 'Enter' || event.key === ' ') && (event.preventDefault(), openMessages(frame, queue.queue, view)),
+    onclick: () => showMessages(queue.queue, view), onkeydown: event => (event.key === 'Enter' || event.key === ' ') && (event.preventDefault(), showMessages(queue.queue, view)),
   });
   const stage = (x, y, title, view) => s('g', {
-    class: `stage ${view}${queue[view] ? '' : ' none'}`, transform: `translate(${x} ${y})`, 'aria-label': `${title} ${queue[view]}`, ...mayRead() && opener(view),
+    class: `stage ${view}${amountOf(queue, view) ? '' : ' none'}`, transform: `translate(${x} ${y})`, 'aria-label': `${title} ${amountText(queue, view)}`, ...mayRead() && opener(view),
   },
-    mayRead() && s('title', {}, view === 'dead' ? 'Died since the queue was created. Show the dead letters' : 'Show these messages'),
+    mayRead() && s('title', {}, view === 'dead' ? 'Show the dead letters that wait' : 'Show these messages'),
     s('rect', { width: at.box, height: 46, rx: 8 }), s('text', { x: at.box / 2, y: 18, 'text-anchor': 'middle', class: 'name' }, title),
-    s('text', { x: at.box / 2, y: 37, 'text-anchor': 'middle', class: 'value' }, number(queue[view])));
+    s('text', { x: at.box / 2, y: 37, 'text-anchor': 'middle', class: 'value' }, amountText(queue, view)));
   const line = (x1, y1, x2, y2, value, kind, labelY = -7) => [
     s('path', { class: `pipe ${kind}${value ? ' moves' : ''}`, 'stroke-width': pipe(value), d: `M${x1} ${y1}C${(x1 + x2) / 2} ${y1} ${(x1 + x2) / 2} ${y2} ${x2} ${y2}` }),
     value > 0 && s('text', { class: 'rate', x: (x1 + x2) / 2, y: (y1 + y2) / 2 + labelY - pipe(value) / 2, 'text-anchor': 'middle' }, perSecond(value))];
   const middle = at.ready + at.box / 2;
-  const text = `${queue.queue}: ${number(queue.delayed)} delayed, ${number(queue.ready)} ready, ${number(queue.in_flight)} in flight, ${number(queue.dead)} dead`;
+  const text = `${queue.queue}: ${number(queue.delayed)} delayed, ${number(queue.ready)} ready, ${number(queue.in_flight)} in flight, ${amountText(queue, 'dead')} dead`;
   return s('svg', { viewBox: `0 0 ${at.width} 112`, class: 'flow', role: 'group', 'aria-label': text },
     line(0, 31, at.ready, 31, enqueued, 'in'),
     s('path', { class: `pipe delay${queue.delayed ? ' moves' : ''}`, 'stroke-width': pipe(0), d: `M${at.box} 85Q${middle} 85 ${middle} 54` }),
@@ -118,7 +130,7 @@ const isFull = queue => queue.settings.max_length > 0 && depth(queue) >= queue.s
 function trouble(queue) {
   if (isFull(queue)) return { rank: 6, severity: 'error', text: sources.has(queue.queue) ? 'full, dead letters wait' : queue.paused ? 'full, paused' : 'full' };
   if (queue.ready > 0 && sources.has(queue.queue)) return { rank: 5, severity: 'error', text: 'dead letters wait' };
-  if (queue.dead > 0 && sampled.queues.get(queue.settings.dead_letter)?.ready > 0) return { rank: 4, severity: 'error', text: 'messages died' };
+  if (queue.dead_waiting > 0) return { rank: 4, severity: 'error', text: 'messages died' };
   if (queue.paused) return { rank: 2, severity: 'warning', text: 'paused' };
   if (isStuck(queue)) return { rank: 3, severity: 'warning', text: queue.in_flight ? 'backlog' : 'not consumed' };
   if (queue.moving > 0) return { rank: 1, severity: 'warning', text: 'messages wait to move' };
@@ -137,7 +149,7 @@ function headline() {
 
 function card(queue) {
   const samples = seriesOf(queue);
-  const call = (action, done) => frame.act(() => post(`${queuePath(queue.queue)}/${action}`), done);
+  const pause = action => act(`pause ${queue.queue}`, async () => `${queue.queue} is ${(await post(`${queuePath(queue.queue)}/${action}`)).paused ? 'paused' : 'resumed'}`);
   return h('article', { class: 'card queue', 'data-key': queue.queue },
     h('div', { class: 'bar' }, h('h2', { title: queue.queue }, shortened(queue.queue, 44)), h('span', { class: 'faint' }, `at ${queue.owner}`, queue.oldest_age_ms > 0 && `, oldest ${duration(queue.oldest_age_ms)}`)),
     role(queue),
@@ -145,30 +157,24 @@ function card(queue) {
     flow(queue, samples.at(-1)),
     charts(samples),
     h('div', { class: 'buttons left', 'data-needs': 'read' },
-      h('button', { class: 'small', onclick: () => openMessages(frame, queue.queue, 'ready') }, 'Messages'),
+      h('button', { class: 'small', onclick: () => showMessages(queue.queue, 'ready') }, 'Messages'),
       h('button', { class: 'small', 'data-needs': 'write', onclick: () => send(queue) }, 'Send a message'),
       queue.paused
-        ? h('button', { class: 'small', 'data-needs': 'write', onclick: () => call('resume', 'The queue is resumed') }, 'Resume')
-        : h('button', { class: 'small', 'data-needs': 'write', onclick: () => call('pause', 'The queue is paused') }, 'Pause'),
+        ? h('button', { class: 'small', 'data-needs': 'write', onclick: () => pause('resume') }, 'Resume')
+        : h('button', { class: 'small', 'data-needs': 'write', onclick: () => pause('pause') }, 'Pause'),
       h('button', { class: 'small danger', 'data-needs': 'write', onclick: () => purge(queue) }, 'Purge')));
 }
 
-async function purge(queue) {
-  const agreed = await frame.confirm(`Purge ${queue.queue}?`,
-    `All its ready, delayed and in-flight messages are removed and can't be brought back. It has ${count(depth(queue) - queue.moving, 'message')}.`, 'Purge messages');
-  if (!agreed) return;
-  frame.closeDetails();
-  await frame.act(() => remove(`${queuePath(queue.queue)}/messages`), answer => `${count(answer.purged, 'message')} purged`);
-}
+const purge = queue => act(`purge ${queue.queue}`, async () => {
+  const text = `All its ready, delayed and in-flight messages are removed and can't be brought back. It has ${count(depth(queue) - queue.moving, 'message')}.`;
+  if (!await confirm(`Purge ${queue.queue}?`, text, 'Purge messages')) return null;
+  return `${count((await remove(`${queuePath(queue.queue)}/messages`)).purged, 'message')} purged`;
+});
 
-function send(queue) {
-  const text = h('textarea', { rows: 5, 'aria-label': 'Text of the message' });
-  frame.closeDetails();
-  frame.details(`Send to ${queue.queue}`, text, h('div', { class: 'buttons' }, h('button', {
-    class: 'primary',
-    onclick: () => frame.act(() => post(`${queuePath(queue.queue)}/enqueue`, { messages: [{ body: text.value }] }), answer => `Sent as ${answer.messages[0].id}`),
-  }, 'Send')));
-  text.focus();
+function send({ queue }) {
+  const text = h('textarea', { rows: 5, autofocus: true, 'aria-label': 'Text of the message' });
+  const onclick = () => act(`send ${queue}`, async () => `Sent as ${(await post(`${queuePath(queue)}/enqueue`, { messages: [{ body: text.value }] })).messages[0].id}`);
+  openPanel(`Send to ${queue}`, async () => [text, h('div', { class: 'buttons' }, h('button', { class: 'primary', onclick }, 'Send'))]);
 }
 
 function heading(title, index) {
@@ -187,8 +193,8 @@ function row(queue) {
     draw();
     if (selected) scrollTo(0, 0);
   };
-  const amount = view => h('td', { class: queue[view] ? 'number' : 'number faint' },
-    queue[view] && mayRead() ? h('button', { class: 'link', title: 'Show these messages', onclick: () => openMessages(frame, queue.queue, view) }, number(queue[view])) : number(queue[view]));
+  const amount = view => h('td', { class: amountOf(queue, view) ? 'number' : 'number faint' },
+    amountOf(queue, view) && mayRead() ? h('button', { class: 'link', title: 'Show these messages', onclick: () => showMessages(queue.queue, view) }, amountText(queue, view)) : amountText(queue, view));
   return h('tr', { 'data-key': queue.queue },
     h('td', { class: 'text' }, h('button', { class: 'link', title: queue.queue, 'aria-expanded': String(queue.queue === selected), onclick }, shortened(queue.queue, 60))),
     h('td', {}, state && h('b', { class: state.severity }, state.text)),
@@ -229,6 +235,8 @@ async function read() {
       if (!sources.has(settings.dead_letter)) sources.set(settings.dead_letter, []);
       sources.get(settings.dead_letter).push(queue);
     }
+    const ready = new Map(queues.map(queue => [queue.queue, queue.ready]));
+    for (const queue of queues) queue.dead_waiting = Math.min(queue.dead, ready.get(queue.settings.dead_letter) ?? 0);
     if (answers.length > 1) restsUntil = performance.now() + REST_FACTOR * (performance.now() - began);
     sample();
   }
@@ -258,13 +266,12 @@ function search(text) {
 module.exports = {
   name: 'queues',
   title: 'Queues',
-  open(main, theFrame, name) {
-    frame = theFrame;
+  open(main, name) {
     box = h('div', { class: 'page' },
       h('section', { class: 'headline' }),
       h('div', { class: 'cards wide-cards' }),
       h('div', { class: 'tools' },
-        h('input', { type: 'search', placeholder: 'Name contains…  ( / )', 'aria-label': 'Queues whose names contain', oninput: event => { search(event.target.value); draw(); } }),
+        h('input', { type: 'search', placeholder: 'Name contains…  ( / )', 'aria-label': 'Queues whose names contain', oninput: event => { search(event.target.value); if (queues.length) draw(); } }),
         h('div', { class: 'pages' })),
       h('div', { class: 'scroll' }), h('div', { class: 'pages' }));
     main.append(box);

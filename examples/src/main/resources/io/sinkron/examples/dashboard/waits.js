@@ -1,37 +1,24 @@
 // Who waits for whom, and why.
 
-const { get, remove, segment } = require('./api.js');
+const { get, segment } = require('./api.js');
 const { h, s, show, duration, brief, count, shortened, fitted, number } = require('./dom.js');
+const { refreshAll } = require('./follow.js');
 const { place, graph, blockers, cycles, ownerId, MAX_LOCKS } = require('./layout.js');
-const { deadlockCard } = require('./deadlocks.js');
+const { learnNames, label } = require('./owners.js');
+const { deadlockCards } = require('./deadlocks.js');
+const { openLock, openOwner } = require('./holds.js');
 
 const HEIGHT = 30;
 const MAX_DEADLOCKS = 12;
 /** Levels of the list that are indented; a long chain would leave no room for names. */
 const MAX_INDENTS = 3;
-let frame;
 let box;
-let sessions = new Map();
 let selected = null;
 let prefix = '';
 let lastLocks = [];
 let lastBlockers = [];
 
-/** The labels of the requests of the holders and waiters that are shown, by their owners. */
-let labels = new Map();
-
-/** The owners that the library names itself. Their requests' labels say more. */
-const UNNAMED = /^(thread|request|candidate)-\d+$/;
-
-const label = owner => {
-  const session = sessions.get(owner.session);
-  const ofRequest = owner.label || labels.get(ownerId(owner));
-  if (ofRequest && (UNNAMED.test(owner.owner) || (owner.owner === 'default' && !session?.label))) return ofRequest;
-  if (owner.owner !== 'default') return owner.owner;
-  return session?.label || `session ${owner.session.slice(0, 8)}`;
-};
-
-const nodeOf = owner => sessions.get(owner.session)?.node;
+const describe = node => node.kind === 'owner' ? openOwner(node) : openLock(node.lock);
 
 function headline(edges, locks, standing) {
   if (!edges.length) return h('div', { class: 'headline' }, h('h1', {}, 'No owner waits for a lock'), h('p', { class: 'faint' }, 'An owner that has to wait for a lock appears here, with the owner that holds it.'));
@@ -112,51 +99,6 @@ function tree(locks) {
   return h('ul', { class: 'tree' }, [...roots, ...owners].map(node => !seen.has(node.id) && entry(node, 0)));
 }
 
-async function describe(node) {
-  if (node.kind !== 'owner') {
-    const name = node.lock;
-    const lock = await get(`locks/${segment(name)}`).catch(() => null);
-    if (!lock) return;
-    frame.details(name, lockDetails(lock));
-    return;
-  }
-  const session = await get(`sessions/${segment(node.session)}`).catch(() => null);
-  const mine = list => (list ?? []).filter(entry => entry.owner === node.owner);
-  frame.details(label(node),
-    h('dl', {},
-      h('dt', {}, 'Owner'), h('dd', {}, node.owner),
-      session?.label && [h('dt', {}, 'Label'), h('dd', {}, session.label)],
-      h('dt', {}, 'Node'), h('dd', {}, session?.node ?? 'session has ended'),
-      h('dt', {}, 'Session'), h('dd', {}, h('code', {}, node.session)),
-      session && [h('dt', {}, 'Time to live'), h('dd', {}, duration(session.ttl_ms))]),
-    h('h3', {}, 'Holds'), mine(session?.holds).length
-      ? h('ul', { class: 'plain' }, mine(session.holds).map(hold => h('li', {}, h('code', {}, hold.lock), ` ${hold.mode}, token `, h('code', {}, hold.token),
-        h('button', { class: 'small danger', 'data-needs': 'admin', onclick: () => forceRelease(hold.lock) }, 'Force release'))))
-      : h('p', { class: 'faint' }, 'Nothing'),
-    h('h3', {}, 'Waits for'), mine(session?.waits).length
-      ? h('ul', { class: 'plain' }, mine(session.waits).map(wait => h('li', {}, h('code', {}, wait.lock), ` ${wait.mode}, place ${wait.position}`)))
-      : h('p', { class: 'faint' }, 'Nothing'));
-}
-
-function lockDetails(lock) {
-  return [
-    h('h3', {}, lock.holders.length ? 'Held by' : 'Free'),
-    h('ul', { class: 'plain' }, lock.holders.map(holder => h('li', {}, h('b', {}, label(holder)), ` ${holder.mode}, token `, h('code', {}, holder.token), holder.holds > 1 && `, ${holder.holds} times`, nodeOf(holder) && `, at ${nodeOf(holder)}`))),
-    lock.holders.length > 0 && h('button', { class: 'danger', 'data-needs': 'admin', onclick: () => forceRelease(lock.lock) }, 'Force release'),
-    h('h3', {}, `${count(lock.waiters.length, 'waiter')}`),
-    h('ol', {}, lock.waiters.slice(0, 100).map(waiter => h('li', {}, h('b', {}, label(waiter)), ` ${waiter.mode}, ${duration(waiter.waited_ms)}`))),
-    lock.waiters.length > 100 && h('p', { class: 'faint' }, `and ${number(lock.waiters.length - 100)} more`),
-  ];
-}
-
-async function forceRelease(name) {
-  const agreed = await frame.confirm(`Release ${name} by force?`,
-    'Its holders lose the lock immediately, but may still be working. Only systems that check the fencing token reject their writes.', 'Force release');
-  if (!agreed) return;
-  await frame.act(() => remove(`locks/${segment(name)}`), done => `${name}: ${count(done.released.length, 'hold')} ended`);
-  frame.closeDetails();
-}
-
 function draw() {
   const space = box.clientWidth - 32;
   const placed = place(lastLocks, { space });
@@ -165,30 +107,30 @@ function draw() {
 
 async function refresh() {
   const [waits, known, all] = await Promise.all([get('locks-graph'), get('sessions?limit=1000'), get(`locks?limit=50&prefix=${segment(prefix)}`)]);
-  sessions = new Map(known.sessions.map(session => [session.session, session]));
   const waiting = new Map();
   waits.edges.forEach(edge => waiting.set(edge.lock, (waiting.get(edge.lock) ?? 0) + 1));
   const names = [...waiting.entries()].sort((a, b) => b[1] - a[1]).slice(0, MAX_LOCKS).map(([name]) => name);
   const known50 = new Map(all.locks.map(lock => [lock.lock, lock]));
   const locks = await Promise.all(names.map(name => known50.get(name) ?? get(`locks/${segment(name)}?stale=true`)));
-  labels = new Map([...all.locks, ...locks].flatMap(lock => [...lock.holders, ...lock.waiters]).map(owner => [ownerId(owner), owner.label]));
+  const deadlocks = waits.deadlocks.slice(-MAX_DEADLOCKS).reverse();
+  const ownersOf = some => some.flatMap(lock => [...lock.holders, ...lock.waiters]);
+  learnNames(known.sessions, ownersOf([...all.locks, ...locks]), [ownersOf(locks), ...deadlocks.map(deadlock => deadlock.cycle)]);
   lastLocks = locks.filter(lock => lock.waiters.length);
   lastBlockers = blockers(waits.edges);
   const standing = cycles(waits.edges);
   show(box.querySelector('.top'), headline(waits.edges, lastLocks, standing));
-  show(box.querySelector('.standing'), standing.slice(0, MAX_DEADLOCKS).map(cycle => deadlockCard({ cycle: cycle.map(edge => ({ ...edge.from, waits_for: edge.lock })) }, label)));
+  show(box.querySelector('.standing'), deadlockCards(standing.slice(0, MAX_DEADLOCKS).map(cycle => ({ cycle: cycle.map(edge => ({ ...edge.from, waits_for: edge.lock })) })), 'more'));
   draw();
   const omitted = waiting.size - names.length;
   show(box.querySelector('.omitted'), omitted > 0 && `The ${MAX_LOCKS} locks with the most waiters are drawn; ${count(omitted, 'more lock')} with waiters omitted.`);
-  const deadlocks = waits.deadlocks.slice(-MAX_DEADLOCKS).reverse();
-  const key = deadlocks.map(deadlock => `${deadlock.at_ms}${deadlock.cycle[0]?.session}`).join();
+  const key = deadlocks.map(deadlock => `${deadlock.at_ms}${deadlock.cycle.map(label)}`).join();
   const rings = box.querySelector('.rings');
   if (rings.dataset.key !== key) {
     rings.dataset.key = key;
-    show(rings, deadlocks.length ? deadlocks.map(deadlock => deadlockCard(deadlock, label)) : h('p', { class: 'faint' }, 'None so far. A lock request that would cause a deadlock is refused, and is listed here.'));
+    show(rings, deadlocks.length ? deadlockCards(deadlocks, 'earlier') : h('p', { class: 'faint' }, 'None so far. A lock request that would cause a deadlock is refused, and is listed here.'));
   }
   show(box.querySelector('tbody'), all.locks.map(lock => h('tr', { 'data-key': lock.lock },
-    h('td', { class: 'text' }, h('button', { class: 'link', title: lock.lock, onclick: () => describe({ kind: 'lock', lock: lock.lock }) }, shortened(lock.lock, 60))),
+    h('td', { class: 'text' }, h('button', { class: 'link', title: lock.lock, onclick: () => openLock(lock.lock) }, shortened(lock.lock, 60))),
     h('td', { class: 'text' }, lock.holders.slice(0, 3).map(holder => shortened(label(holder), 48)).join(', '), lock.holders.length > 3 && ` and ${lock.holders.length - 3} more`),
     h('td', {}, lock.holders[0]?.mode ?? 'free'), h('td', { class: 'number' }, number(lock.waiters.length)))));
   show(box.querySelector('.rest'), all.next ? 'There are more: narrow them down by a prefix.' : !all.locks.length && 'No lock is held.');
@@ -197,17 +139,16 @@ async function refresh() {
 module.exports = {
   name: 'waits',
   title: 'Waits',
-  open(main, theFrame) {
-    frame = theFrame;
+  open(main) {
     box = h('div', { class: 'page' },
       h('section', { class: 'top' }),
-      h('div', { class: 'standing cards' }),
+      h('div', { class: 'standing' }),
       h('div', { class: 'graph' }),
       h('p', { class: 'omitted faint' }),
-      h('section', {}, h('h2', {}, 'Refused deadlocks'), h('div', { class: 'rings cards' })),
+      h('details', { open: true }, h('summary', {}, h('h2', {}, 'Refused deadlocks')), h('div', { class: 'rings' })),
       h('section', {}, h('div', { class: 'bar' }, h('h2', {}, 'Locks'),
-        h('input', { type: 'search', placeholder: 'Starts with…  ( / )', 'aria-label': 'Locks whose names start with', value: prefix, oninput: event => { prefix = event.target.value; refresh(); } })),
-      h('table', {}, h('thead', {}, h('tr', {}, h('th', {}, 'Lock'), h('th', {}, 'Held by'), h('th', {}, 'Mode'), h('th', { class: 'number' }, 'Waiters'))), h('tbody')),
+        h('input', { type: 'search', placeholder: 'Starts with…  ( / )', 'aria-label': 'Locks whose names start with', value: prefix, oninput: event => { prefix = event.target.value; refreshAll(); } })),
+      h('table', { class: 'locks' }, h('thead', {}, h('tr', {}, h('th', {}, 'Lock'), h('th', {}, 'Held by'), h('th', {}, 'Mode'), h('th', { class: 'number' }, 'Waiters'))), h('tbody')),
       h('p', { class: 'rest faint' })));
     main.append(box);
   },

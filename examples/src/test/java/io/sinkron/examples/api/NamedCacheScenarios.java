@@ -62,7 +62,11 @@ final class NamedCacheScenarios extends ContractScenarios {
     }
 
     private boolean removeVersion(String path, long version) {
-        return any().call("POST", path + "/remove", "{'if_version':" + version + "}").is(200).body().path("deleted").asBoolean();
+        return any().call("POST", path + "/remove", "{'if_version':" + version + "}")
+                .is(200)
+                .body()
+                .path("deleted")
+                .asBoolean();
     }
 
     void aRemovalWithAVersionSparesEveryLaterValue() {

@@ -100,6 +100,7 @@ final class Browser {
                 "--user-data-dir=" + directory.resolve("profile"));
         Map<String, Object> wanted = Map.of(
                 "goog:chromeOptions", Map.of("binary", program.toString(), "args", arguments),
+                "acceptInsecureCerts", true, // The tests' own CA signs their servers' certificates.
                 "goog:loggingPrefs", Map.of("browser", "SEVERE"));
         await("the driver's port", () -> {
             try {
@@ -116,8 +117,13 @@ final class Browser {
     void open(String page, int width) throws Exception {
         post("/url", Map.of("url", "about:blank"));
         Map<String, Object> screen = Map.of("width", width, "height", HEIGHT, "deviceScaleFactor", 1, "mobile", false);
-        post("/goog/cdp/execute", Map.of("cmd", "Emulation.setDeviceMetricsOverride", "params", screen));
+        devTools("Emulation.setDeviceMetricsOverride", screen);
         post("/url", Map.of("url", page));
+    }
+
+    /** Runs a command of the Chrome DevTools Protocol. */
+    JsonNode devTools(String command, Map<String, Object> parameters) throws Exception {
+        return post("/goog/cdp/execute", Map.of("cmd", command, "params", parameters));
     }
 
     /** Returns the value of a JavaScript expression, in which {@code all(selector)} is an array of elements. */
@@ -135,7 +141,14 @@ final class Browser {
 
     /** Waits until one of the elements contains a text. */
     void awaitText(String selector, String text) throws Exception {
-        await("'" + text + "' in " + selector, () -> texts(selector).stream().anyMatch(each -> each.contains(text)));
+        try {
+            await(
+                    "'" + text + "' in " + selector,
+                    () -> texts(selector).stream().anyMatch(each -> each.contains(text)));
+        } catch (AssertionError e) {
+            fail(e.getMessage() + ", which has " + texts(selector) + "; the page reports "
+                    + texts("#banner, #notices, .outdated"));
+        }
     }
 
     /** Clicks with the mouse on the first enabled element that contains a text, as soon as there is one. */
@@ -168,7 +181,7 @@ final class Browser {
 
     /** Saves a picture of the window. */
     void picture(Path file) throws Exception {
-        JsonNode shot = post("/goog/cdp/execute", Map.of("cmd", "Page.captureScreenshot", "params", Map.of()));
+        JsonNode shot = devTools("Page.captureScreenshot", Map.of());
         Files.write(file, Base64.getDecoder().decode(shot.path("data").asText()));
     }
 

@@ -3,7 +3,6 @@ package io.sinkron.examples.dashboard;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.sinkron.Bytes;
@@ -22,11 +21,6 @@ import io.sinkron.lock.JobAdministration;
 import io.sinkron.lock.JobTimer;
 import io.sinkron.lock.Schedule;
 import io.sinkron.transport.netty.NettyTransport;
-import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -37,14 +31,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -52,36 +43,24 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The dashboard in a real browser, over three nodes with something to show. {@code -Dsinkron.pictures=DIR} saves pictures of its pages. */
-@Tag("slow")
+/** The dashboard's pages, over three nodes with something to show. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class) // The summaries count everything, so they come first.
-class DashboardTest {
-    @TempDir
-    private static Path directory;
-
-    private static final HttpClient HTTP = HttpClient.newHttpClient();
-    private static final int WIDE = 1280;
-    private static final int NARROW = 390;
-    private static final String PANEL_BUTTON = "#details button";
-    private static final String BODIES = "#details summary code";
-
-    private static Browser browser;
+class DashboardTest extends BrowserTest {
     private static LocalNodes nodes;
+    private static Scenes scenes;
 
     @BeforeAll
     static void start() throws Exception {
-        Optional<Browser> found = Browser.start(directory);
-        assumeTrue(found.isPresent(), "no browser on the path: apt-get install chromium chromium-driver");
-        browser = found.get();
         nodes = LocalNodes.start(3, new Specification());
+        scenes = new Scenes(nodes.node(0));
         ApiCaller api = nodes.node(0);
-        String billing = session("billing");
-        acquire(billing, "invoice-run", "accounts%2Falice", 0).is(200);
-        String shipping = session("shipping");
-        acquire(shipping, "transfer-42", "accounts%2Fbob", 0).is(200);
-        wait(shipping, "transfer-42", "accounts%2Falice", 1);
-        wait(billing, "refund-7", "accounts%2Fbob", 1);
-        acquire(billing, "invoice-run", "accounts%2Fbob", 60_000).is(409, "deadlock");
+        String billing = scenes.session("billing");
+        scenes.acquire(billing, "invoice-run", "accounts%2Falice", 0).is(200);
+        String shipping = scenes.session("shipping");
+        scenes.acquire(shipping, "transfer-42", "accounts%2Fbob", 0).is(200);
+        scenes.await(shipping, "transfer-42", "accounts%2Falice", 1);
+        scenes.await(billing, "refund-7", "accounts%2Fbob", 1);
+        scenes.acquire(billing, "invoice-run", "accounts%2Fbob", 60_000).is(409, "deadlock");
         api.call(
                         "POST",
                         "/queues/orders/enqueue",
@@ -91,53 +70,10 @@ class DashboardTest {
         api.call("GET", "/cache/greeting?at=n3").is(200);
     }
 
-    private static String session(String label) {
-        return nodes.node(0)
-                .call("POST", "/sessions", "{'ttl_ms':600000,'label':'" + label + "'}")
-                .is(201)
-                .text("session");
-    }
-
-    private static String request(String session, String owner, long waitMillis) {
-        return "{'session':'" + session + "','owner':'" + owner + "','mode':'exclusive','wait_ms':" + waitMillis + "}";
-    }
-
-    private static ApiCaller.Answer acquire(String session, String owner, String lock, long waitMillis) {
-        return nodes.node(0).call("POST", "/locks/" + lock + "/acquire", request(session, owner, waitMillis));
-    }
-
-    private static void wait(String session, String owner, String lock, int waiters) {
-        wait(request(session, owner, 600_000), lock, waiters);
-    }
-
-    private static void wait(String request, String lock, int waiters) {
-        // Without a time limit of its own: a client that gives up takes its wait along.
-        String body = request.replace('\'', '"');
-        HTTP.sendAsync(
-                HttpRequest.newBuilder(URI.create(nodes.node(0).url() + "/locks/" + lock + "/acquire"))
-                        .POST(HttpRequest.BodyPublishers.ofString(body))
-                        .build(),
-                HttpResponse.BodyHandlers.discarding());
-        while (nodes.node(0)
-                        .call("GET", "/locks/" + lock)
-                        .body()
-                        .path("waiters")
-                        .size()
-                < waiters) {
-            Thread.onSpinWait();
-        }
-    }
-
     @AfterAll
-    static void stop() throws Exception {
-        try {
-            if (browser != null) {
-                browser.close();
-            }
-        } finally {
-            if (nodes != null) {
-                nodes.close();
-            }
+    static void stop() {
+        if (nodes != null) {
+            nodes.close();
         }
     }
 
@@ -153,7 +89,10 @@ class DashboardTest {
         "waits,1280,invoice-run keeps 2 owners waiting",
         "waits,390,invoice-run keeps 2 owners waiting",
         "cluster,1280,All 3 nodes are well",
+        "cluster,390,All 3 nodes are well",
         "queues,1280,2 messages in 1 queue",
+        "queues,390,2 messages in 1 queue",
+        "cache,1280,greeting",
         "cache,390,greeting"
     })
     void eachPageStartsWithASummary(String page, int width, String text) throws Exception {
@@ -280,7 +219,7 @@ class DashboardTest {
             browser.awaitText("h1", "The cluster's one node is well");
 
             redis.stop();
-            browser.awaitText(".finding.critical", "redis-away");
+            browser.awaitText(".finding.critical", "redis-away · queues and caches");
             browser.awaitText("h1", "Redis");
             browser.awaitText(".shares", "queues unknown");
             browser.awaitText(".status", "Queues and caches are down");
@@ -307,13 +246,14 @@ class DashboardTest {
     }
 
     /** Lets each worker hold its shard and all but the first wait for the next one's; returns their session. */
-    private static String chain(String name, int owners) {
-        String session = session(name);
+    private static String chain(String name, int owners) throws Exception {
+        String session = scenes.session(name);
         for (int i = 0; i < owners; i++) {
-            acquire(session, name + "-worker-" + i, name + "-shard-" + i, 0).is(200);
+            scenes.acquire(session, name + "-worker-" + i, name + "-shard-" + i, 0)
+                    .is(200);
         }
         for (int i = 1; i < owners; i++) {
-            wait(session, name + "-worker-" + i, name + "-shard-" + (i + 1) % owners, 1);
+            scenes.await(session, name + "-worker-" + i, name + "-shard-" + (i + 1) % owners, 1);
         }
         return session;
     }
@@ -323,10 +263,10 @@ class DashboardTest {
     void aLongDeadlockHasItsSentenceAndARingWithoutOverlaps(int owners, int width) throws Exception {
         String name = "ring" + owners;
         String session = chain(name, owners);
-        acquire(session, name + "-worker-0", name + "-shard-1", 60_000).is(409, "deadlock");
-        open("waits", width, ".deadlock:first-child", "a cycle of " + owners + " owners");
+        scenes.acquire(session, name + "-worker-0", name + "-shard-1", 60_000).is(409, "deadlock");
+        open("waits", width, ".rings > .deadlock", "a cycle of " + owners + " owners");
 
-        List<String> sentence = browser.texts(".deadlock:first-child li");
+        List<String> sentence = browser.texts(".rings > .deadlock li");
         assertEquals(owners, sentence.size());
         assertEquals("N-worker-0 asked for N-shard-1, held by N-worker-1;".replace("N", name), sentence.get(0));
         assertEquals(
@@ -334,7 +274,7 @@ class DashboardTest {
                 sentence.get(owners - 1));
         assertEquals(
                 2 * Math.min(owners, 12),
-                browser.texts(".deadlock:first-child .ring text").size());
+                browser.texts(".rings > .deadlock .ring text").size());
         assertReadable();
         picture("chain-" + owners, width);
         browser.evaluate("all('.rings')[0].scrollIntoView({block: 'start'}) ?? scrollBy(0, -70)");
@@ -345,8 +285,9 @@ class DashboardTest {
     @Test
     void ownersThatChoseToWaitInACycleAreShownAsOne() throws Exception {
         String session = chain("patient", 5);
-        wait(
-                request(session, "patient-worker-0", 600_000).replace("}", ",'on_deadlock':'wait'}"),
+        scenes.await(
+                Scenes.request(session, "patient-worker-0", "exclusive", 600_000)
+                        .replace("}", ",'on_deadlock':'wait'}"),
                 "patient-shard-1",
                 1);
         open("waits", WIDE, "h1", "5 owners wait for each other");
@@ -363,16 +304,16 @@ class DashboardTest {
         String owner = "<u>" + "W".repeat(120);
         String name = "<u>" + width + "W".repeat(240);
         String path = name.replace("<u>", "%3Cu%3E");
-        String session = session(owner);
-        acquire(session, owner + 1, path + 1, 0).is(200);
-        acquire(session, owner + 2, path + 2, 0).is(200);
+        String session = scenes.session(owner);
+        scenes.acquire(session, owner + 1, path + 1, 0).is(200);
+        scenes.acquire(session, owner + 2, path + 2, 0).is(200);
         for (int i = 2; i <= 4; i++) {
-            wait(session, owner + i, path + 1, i - 1);
+            scenes.await(session, owner + i, path + 1, i - 1);
         }
-        acquire(session, owner + 1, path + 2, 60_000).is(409, "deadlock");
+        scenes.acquire(session, owner + 1, path + 2, 60_000).is(409, "deadlock");
         String message = "{'body':'N','headers':{'" + owner + "':'N'}}";
-        call("POST", "/queues/" + path + "/enqueue", "{'messages':[" + message.replace("N", name) + "]}");
-        call("POST", "/cache/" + path, "{'value':'v'}");
+        scenes.call("POST", "/queues/" + path + "/enqueue", "{'messages':[" + message.replace("N", name) + "]}");
+        scenes.call("POST", "/cache/" + path, "{'value':'v'}");
 
         open("waits", width, "h1", "<u>");
         assertReadable();
@@ -401,8 +342,8 @@ class DashboardTest {
 
     @Test
     void deadLettersOfOneQueueAreFoundAndRedrivenFromASharedQueue() throws Exception {
-        kill("invoices", 60);
-        kill("refunds", 5);
+        scenes.kill("invoices", 60, "failed");
+        scenes.kill("refunds", 5, "failed");
         open("queues/refunds", WIDE, ".queue h2", "refunds");
         browser.awaitText(".headline", "65 dead letters wait in failed");
         go(
@@ -411,9 +352,9 @@ class DashboardTest {
                 "65 dead letters wait. This is the dead-letter queue of invoices, refunds.");
         picture("dead-letter-queue", WIDE);
         go("queues/refunds", ".queue h2", "refunds");
-        browser.click(".stage.dead", "dead5");
+        browser.click(".stage.dead", "dead≤ 5");
         browser.awaitText("#details .reason", "card declined");
-        assertEquals(bodies("refunds", 0, 5), browser.texts(BODIES));
+        assertEquals(Scenes.bodies("refunds", 0, 5), browser.texts(BODIES));
         browser.click(BODIES, "refunds 0");
         browser.awaitText("#details dd", "for the reason, or for the text queue 'refunds'");
         assertFalse(browser.texts("#details dt").contains("Deliveries"));
@@ -421,17 +362,19 @@ class DashboardTest {
 
         browser.click("#details summary input", "");
         browser.click(PANEL_BUTTON, "Redrive 1 selected");
-        awaitReady("refunds", 1);
+        scenes.awaitReady("refunds", 1);
+        awaitNone(".acting");
         browser.click(PANEL_BUTTON, "Redrive all");
-        awaitReady("refunds", 5);
-        awaitReady("failed", 60);
+        scenes.awaitReady("refunds", 5);
+        scenes.awaitReady("failed", 60);
 
         open("queues/invoices", NARROW, ".queue h2", "invoices");
-        browser.click(".stage.dead", "dead60");
+        browser.click(".stage.dead", "dead≤ 60");
         browser.awaitText(BODIES, "invoices 0");
         picture("dead", NARROW);
         browser.click(PANEL_BUTTON, "Redrive all");
-        awaitReady("invoices", 60);
+        scenes.awaitReady("invoices", 60);
+        awaitNotice("message"); // On a busy machine, it rightly says that some still wait.
     }
 
     @ParameterizedTest
@@ -451,6 +394,7 @@ class DashboardTest {
         browser.awaitText("#notices", "Removed <u>tea from " + name);
         assertEquals(Optional.empty(), prices.get("<u>tea"));
 
+        browser.click(PANEL_BUTTON, "✕");
         browser.click(".stored button", name);
         browser.evaluate("all('[name=entry]')[0].value = '..'");
         browser.click("form button", "Show entry");
@@ -464,32 +408,32 @@ class DashboardTest {
 
     @Test
     void messagesArePagedCancelledAndPurged() throws Exception {
-        send("mail", 70);
+        scenes.send("mail", 70);
         open("queues/mail", WIDE, ".queue h2", "mail");
         browser.click(".stage.ready", "70");
         browser.click(PANEL_BUTTON, "Next");
         browser.awaitText("#details .pager", "Page 2");
-        assertEquals(bodies("mail", 50, 70), browser.texts(BODIES));
+        assertEquals(Scenes.bodies("mail", 50, 70), browser.texts(BODIES));
         browser.click(PANEL_BUTTON, "Select page");
         browser.click(PANEL_BUTTON, "Cancel 20 selected");
         browser.click("dialog button", "Cancel messages");
         browser.awaitText(PANEL_BUTTON, "ready 50");
         browser.click(PANEL_BUTTON, "Previous");
         browser.awaitText(BODIES, "mail 0");
-        assertEquals(bodies("mail", 0, 50), browser.texts(BODIES));
+        assertEquals(Scenes.bodies("mail", 0, 50), browser.texts(BODIES));
 
         browser.click(".queue button", "Purge");
         browser.click("dialog button", "Go back");
         browser.click(".queue button", "Purge");
         browser.click("dialog button", "Purge messages");
         browser.awaitText("#notices", "50 messages purged");
-        awaitReady("mail", 0);
+        scenes.awaitReady("mail", 0);
     }
 
     @Test
     void manyQueuesHavePagesAndChartsThatFollowThem() throws Exception {
         for (int i = 10; i < 62; i++) {
-            send("tenant-" + i, 1);
+            scenes.send("tenant-" + i, 1);
         }
         open("queues/tenant-", WIDE, ".pager", "1 to 50 of 52");
         browser.click(".pager button", "Next");
@@ -497,7 +441,7 @@ class DashboardTest {
         browser.click(".pager button", "Previous");
 
         browser.click(".queues td button", "tenant-11");
-        send("tenant-11", 40);
+        scenes.send("tenant-11", 40);
         String card = "[data-key=tenant-11] ";
         browser.awaitText(card + "figcaption", "ready 41");
         for (String line : List.of("ready", "enqueued")) {
@@ -730,9 +674,7 @@ class DashboardTest {
             node.cache("cards", Codec.utf8(), Codec.utf8()).put("card-4111", "valid");
             node.locks().lock("invoices", Duration.ofSeconds(30));
             browser.open(servers.url(0) + "/?theme=light#jobs", WIDE);
-            browser.awaitText("dialog", "asks for a token");
-            browser.evaluate("all('dialog input')[0].value = arguments[0]", role);
-            browser.click("dialog button", "Use it");
+            signIn(role);
             browser.awaitText("h1", "No scheduled job has run yet");
             browser.awaitText(".status", "asked n1");
             go("waits", "td", "invoices");
@@ -775,7 +717,7 @@ class DashboardTest {
             assertEquals(1, browser.texts("dialog[open] input:invalid").size());
             answer(Browser.ESCAPE);
             answer(" read " + Browser.ENTER);
-            browser.awaitText(".status", "role read");
+            browser.awaitText("#role", "role read");
             browser.awaitText("h1", "one node");
             assertEquals(List.of(), browser.texts("dialog[open]"));
             open("waits", WIDE, "h1", "");
@@ -837,7 +779,7 @@ class DashboardTest {
                 [...all('html, #details, dialog, .card, .graph, .scroll:has(.grid, .jobs)')
                     .filter(each => each.scrollWidth > each.clientWidth + 1).map(each => 'too wide: ' + each.cloneNode().outerHTML),
                  ...all('u').map(each => 'markup: ' + each.textContent),
-                 ...all('.ring g, .node').flatMap((stop, index, stops) => {
+                 ...all('.ring g, .node').filter(stop => stop.checkVisibility()).flatMap((stop, index, stops) => {
                     const [box, text] = ['rect', 'text'].map(part => stop.querySelector(part).getBoundingClientRect());
                     const overlaps = stops.slice(0, index).map(other => other.getBoundingClientRect())
                         .some(other => other.left < box.right && box.left < other.right && other.top < box.bottom && box.top < other.bottom);
@@ -846,65 +788,8 @@ class DashboardTest {
         assertEquals("[]", faults.toString());
     }
 
-    private static List<String> bodies(String queue, int from, int to) {
-        return IntStream.range(from, to).mapToObj(i -> queue + " " + i).toList();
-    }
-
-    private static void send(String queue, int count) {
-        String messages = bodies(queue, 0, count).stream()
-                .map(body -> "{'body':'" + body + "'}")
-                .collect(Collectors.joining(","));
-        call("POST", "/queues/" + queue + "/enqueue", "{'messages':[" + messages + "]}");
-    }
-
-    /** Makes dead letters in the queue {@code failed}. */
-    private static void kill(String queue, int count) throws Exception {
-        call("PUT", "/queues/failed", "{}");
-        long before = ready("failed");
-        call("PUT", "/queues/" + queue, "{'dead_letter':'failed'}");
-        send(queue, count);
-        List<String> receipts = new ArrayList<>();
-        call("POST", "/queues/" + queue + "/dequeue", "{'max':" + count + "}")
-                .path("messages")
-                .forEach(message -> receipts.add(message.path("receipt").toString()));
-        call(
-                "POST",
-                "/queues/" + queue + "/nack",
-                "{'receipts':" + receipts + ",'dead_letter':true,'reason':'card declined'}");
-        awaitReady("failed", before + count);
-    }
-
-    private static long ready(String queue) {
-        return nodes.node(0).call("GET", "/queues/" + queue).is(200).integer("ready");
-    }
-
-    private static void awaitReady(String queue, long count) throws Exception {
-        Browser.await(count + " ready messages in " + queue, () -> ready(queue) == count);
-    }
-
-    private static JsonNode call(String method, String path, String body) {
-        ApiCaller.Answer answer = nodes.node(0).call(method, path, body);
-        assertTrue(answer.isSuccess(), answer.body()::toString);
-        return answer.body();
-    }
-
     private static void open(String page, int width, String selector, String text) throws Exception {
         browser.open(nodes.node(0).url() + "/?theme=light#" + page, width);
         browser.awaitText(selector, text);
-    }
-
-    /** Turns to another page without loading the dashboard anew. */
-    private static void go(String page, String selector, String text) throws Exception {
-        browser.evaluate("location.hash = arguments[0]", page);
-        browser.awaitText(selector, text);
-    }
-
-    private static void picture(String name, int width) throws Exception {
-        String pictures = System.getProperty("sinkron.pictures");
-        if (pictures != null) {
-            Browser.await("the events", () -> !browser.texts(".status").get(0).contains("no events"));
-            Path folder = Files.createDirectories(Path.of(pictures));
-            browser.picture(folder.resolve(width == WIDE ? name + ".png" : name + "-narrow.png"));
-        }
     }
 }
