@@ -50,6 +50,7 @@ class SpringCacheTest {
             browser.awaitText("#notices", "Removed tea from products");
             assertEquals(List.of(3, 3, 2), List.of(load(shop, "tea"), load(shop, "tea"), load(shop, "coffee")));
 
+            browser.click("#details button", "✕");
             browser.click(".stored button", "Empty");
             browser.click("dialog button", "Empty cache");
             browser.awaitText("#notices", "Emptied products");
