@@ -113,6 +113,7 @@ final class ModelledStores implements AutoCloseable {
         steps.put("LIST", () -> run(Script.LIST, List.of(index), "other", "1"));
         steps.put("UNLIST", () -> run(Script.UNLIST, List.of(index), "other", "1"));
         steps.put("CLUSTER", () -> run(Script.CLUSTER, List.of(servers.owner().key()), "1", "3", "7"));
+        steps.put("EXISTS", () -> run(Script.EXISTS, List.of(servers.owner().key())));
         return steps;
     }
 

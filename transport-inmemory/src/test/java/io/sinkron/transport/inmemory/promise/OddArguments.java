@@ -4,6 +4,7 @@ import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.lock.LockMode;
+import io.sinkron.lock.LockOwner;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.Schedule;
 import io.sinkron.queue.ConsumerOptions;
@@ -118,6 +119,10 @@ final class OddArguments {
             Map<Object, Object> map = new LinkedHashMap<>();
             list(parameters[0]).forEach(key -> map.put(key, "value"));
             return map;
+        } else if (type == Optional.class) {
+            return Optional.empty();
+        } else if (type == LockOwner.class) {
+            return new LockOwner(text(), text());
         } else if (type == Schedule.class) {
             return Schedule.every(time());
         } else if (type == Message.class) {
