@@ -72,7 +72,7 @@ final class Keytool {
             return (PrivateKeyEntry) KeyStore.getInstance(file.toFile(), PASSWORD.toCharArray())
                     .getEntry("new", new PasswordProtection(PASSWORD.toCharArray()));
         } finally {
-            Files.deleteIfExists(file);
+            PrivateFiles.RETRY.delete(file);
         }
     }
 }

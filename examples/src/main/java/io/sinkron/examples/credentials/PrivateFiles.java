@@ -1,5 +1,6 @@
 package io.sinkron.examples.credentials;
 
+import io.sinkron.wal.FileRetry;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -10,6 +11,8 @@ import java.util.Map;
 
 /** Writes a set of files that only their owner can read. The JDK creates temporary files and directories that way. */
 final class PrivateFiles {
+    static final FileRetry RETRY = FileRetry.upTo(FileRetry.PATIENCE);
+
     private PrivateFiles() {}
 
     /**
@@ -32,33 +35,24 @@ final class PrivateFiles {
             for (Map.Entry<String, String> file : files.entrySet()) {
                 Path written = Files.createTempFile(staging, null, null);
                 Files.writeString(written, file.getValue(), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
-                Files.move(written, staging.resolve(file.getKey()));
+                RETRY.move(written, staging.resolve(file.getKey()));
             }
             if (isNew) {
-                Files.move(staging, directory);
+                RETRY.move(staging, directory);
                 return;
             }
             for (String name : files.keySet()) {
                 if (name.equals("ca.key")) {
                     // This move replaces nothing, so it fails if another run has created a CA in the meantime.
-                    Files.move(staging.resolve(name), directory.resolve(name));
+                    RETRY.move(staging.resolve(name), directory.resolve(name));
                 } else {
-                    Files.move(staging.resolve(name), directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+                    RETRY.move(staging.resolve(name), directory.resolve(name), StandardCopyOption.ATOMIC_MOVE);
                 }
             }
         } finally {
-            delete(staging);
-        }
-    }
-
-    private static void delete(Path staging) throws IOException {
-        if (Files.exists(staging)) {
-            try (DirectoryStream<Path> rest = Files.newDirectoryStream(staging)) {
-                for (Path file : rest) {
-                    Files.delete(file);
-                }
+            if (Files.exists(staging)) {
+                RETRY.deleteTree(staging);
             }
-            Files.delete(staging);
         }
     }
 }
