@@ -1,5 +1,7 @@
 package io.sinkron.transport.inmemory.named;
 
+import java.util.Arrays;
+import java.util.function.Function;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -108,6 +110,40 @@ class LoadingUpdatesTest {
                 VersionMismatchException.class, () -> nodes.await(cache(node).putAsync("k", 1L, ifAbsent, PATIENT)));
         nodes.await(cache(node).putAsync("new", 1L, ifAbsent, PATIENT));
         assertEquals(List.of(100L, 1L), List.of(store.value("k"), store.value("new")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {MEMBER, CLIENT})
+    void aLaterWriteDoesNotOvertakeAnUpdateThatLoads(int node) {
+        CoherentCache<String, Long> cache = cache(node);
+        PutOptions plain = PutOptions.DEFAULT;
+        Map<String, Function<String, CompletableFuture<?>>> first = new TreeMap<>(Map.of(
+                "putIfAbsent", key -> cache.putIfAbsentAsync(key, 1L, plain, PATIENT),
+                "ifVersion", key -> cache.putAsync(key, 1L, plain.ifVersion(0), PATIENT),
+                "merge", key -> cache.mergeAsync(key, 1L, Long::sum, plain, PATIENT)));
+        first.forEach((name, update) -> {
+            String removed = "removed " + name;
+            nodes.await(CompletableFuture.allOf(
+                    update.apply(removed),
+                    cache.removeAsync(removed, PATIENT),
+                    update.apply(name),
+                    cache.putAsync(name, 5L, plain, PATIENT),
+                    cache.putAsync(name, 6L, plain, PATIENT)));
+            assertEquals(Optional.empty(), nodes.call(node, () -> cache.get(removed)), name);
+            assertEquals(Arrays.asList(null, 6L), Arrays.asList(store.value(removed), store.value(name)), name);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {MEMBER, CLIENT})
+    void aRepeatedUpdateOfAShortLivedEntryGetsItsFirstResult(int node) {
+        config = options().loader(store).writer(store).timeToLive(ofSeconds(10)).build();
+        CallOptions once = PATIENT.idempotent("sale-1");
+        for (int attempt = 0; attempt < 3; attempt++) {
+            var result = nodes.await(cache(node).mergeAsync("k", 5L, Long::sum, PutOptions.DEFAULT, once));
+            assertEquals(Optional.of(5L), result.map(entry -> entry.value()));
+        }
+        assertEquals(5, store.value("k"));
     }
 
     @Test
