@@ -167,6 +167,19 @@ class LateMessagesTest {
     }
 
     @Test
+    void aMessageThatCanNeverBeStoredIsReportedAndNotRetried() {
+        CommittedSend send = new CommittedSend(
+                client.queue("orders", Codec.sharedBytes()),
+                Message.of(Bytes.wrap(new byte[9 << 20])),
+                CommittedSend.ATTEMPT,
+                CompletableFuture.completedFuture(null));
+        send.runInBackground();
+        send.ended.join();
+        Apps.await("the report", () -> !logs.with("may be lost").isEmpty());
+        assertEquals(List.of(), logs.with("is retried"));
+    }
+
+    @Test
     void aMembersCrashRefusesNoSend() {
         try (TestCluster three = TestCluster.start(3);
                 var shop = Apps.start(three.addClient("till"))) {

@@ -1,5 +1,6 @@
 package io.sinkron.spring;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -194,5 +195,13 @@ class LostFieldsTest {
             assertEquals(List.of(), warnings("complete", value));
         }
         assertEquals(List.of(), warnings("complete", Map.of("article", 17L, "sent", IN_BERLIN)));
+    }
+
+    @JsonInclude(JsonInclude.Include.NON_EMPTY)
+    record Note(String text) {}
+
+    @Test
+    void anEmptyTextThatJsonOmitsIsNoLoss() {
+        assertEquals(List.of(), warnings("notes", new Note("")));
     }
 }

@@ -1,5 +1,6 @@
 package io.sinkron.spring;
 
+import java.util.concurrent.atomic.AtomicReference;
 import static io.sinkron.spring.TwoInstances.hit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -147,6 +148,21 @@ class UnusualRoutesTest {
                             .map(value -> mixed.ofTenant("A", value))
                             .toList());
             assertEquals(2, cache(app, "tenantsA").get("k", Long.class));
+        }
+    }
+
+    @Test
+    void aDecoratorsOwnPutIntoAnotherCacheIsStored() {
+        AtomicReference<Cache> index = new AtomicReference<>();
+        try (var app = decoratedBy(call -> {
+            if (call.getMethod().getName().equals("put") && call.getArguments()[1] instanceof Long price) {
+                index.get().put(price, call.getArguments()[0]);
+            }
+            return call.proceed();
+        })) {
+            index.set(cache(app, "index"));
+            app.getBean(Shop.class).price("tea", () -> 7L);
+            assertEquals("tea", index.get().get(7L, String.class));
         }
     }
 

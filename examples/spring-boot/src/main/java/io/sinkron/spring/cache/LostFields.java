@@ -124,7 +124,7 @@ final class LostFields {
                 continue;
             }
             Collection<?> elements = elements(content);
-            if (copied == null && (elements == null || !elements.isEmpty())) {
+            if (copied == null && !"".equals(content) && (elements == null || !elements.isEmpty())) {
                 return Optional.of(field);
             }
             add(content, copied, field);
