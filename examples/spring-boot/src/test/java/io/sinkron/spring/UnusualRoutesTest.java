@@ -1,6 +1,5 @@
 package io.sinkron.spring;
 
-import java.util.concurrent.atomic.AtomicReference;
 import static io.sinkron.spring.TwoInstances.hit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -12,6 +11,7 @@ import io.sinkron.spring.CacheRoute.Shop;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import javax.cache.annotation.CacheKey;
 import javax.cache.annotation.CacheResult;

@@ -2,7 +2,6 @@ package io.sinkron.examples.credentials;
 
 import io.sinkron.wal.FileRetry;
 import java.io.IOException;
-import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
