@@ -31,7 +31,8 @@ class SharedWritesTest {
 
     private static void cycles(SimulatedNodes three, int round) {
         for (long key = 0; key < CYCLES; key++) {
-            long at = key + round * CYCLES; // A new key, because a write that replaces a value is saved early.
+            // Each round has new keys, because a write that replaces a value is saved early.
+            long at = key + (long) round * CYCLES;
             int writer = (int) (key + round) % 3;
             three.run(writer, () -> cache(three, writer).put(at, at + round));
             for (int reader : new int[] {(writer + 1) % 3, (writer + 2) % 3}) {
