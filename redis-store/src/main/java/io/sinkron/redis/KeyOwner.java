@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -128,7 +129,8 @@ final class KeyOwner {
 
     private RedisChannel.Call call(long id, List<byte[]> cursor) {
         // Sorts by age, and after the numbers of earlier releases, which consist of hexadecimal digits.
-        String random = "t%012x%016x".formatted(System.currentTimeMillis(), new SecureRandom().nextLong());
+        String random =
+                String.format(Locale.ROOT, "t%012x%016x", System.currentTimeMillis(), new SecureRandom().nextLong());
         List<byte[]> arguments =
                 new ArrayList<>(List.of(bytes(Long.toHexString(id)), bytes(Integer.toString(FORMAT)), bytes(random)));
         arguments.addAll(cursor);

@@ -98,7 +98,7 @@ class RouteAccessTest {
     }
 
     /** @param opener the token that opens the session which a route needs */
-    private static void assertAccess(boolean isAllowed, String token, String route, String name, String opener)
+    private static void assertAccess(boolean hasRight, String token, String route, String name, String opener)
             throws Exception {
         for (String query : QUERIES) {
             String session = route.contains("{session}")
@@ -107,6 +107,9 @@ class RouteAccessTest {
                             .text("session")
                     : "";
             String call = route.replace("{session}", session).replaceAll("\\{\\w+}", name) + query;
+            // The rights for the origins of a redrive can be checked only at the server that runs it.
+            boolean isAllowed =
+                    hasRight && !(token.equals("limited") && route.endsWith("/redrive") && query.contains("t=n"));
             HttpResponse<?> answer = send(token, call, name);
             int status = answer.statusCode();
             if (isAllowed) {

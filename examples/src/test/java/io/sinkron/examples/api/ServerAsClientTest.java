@@ -88,6 +88,10 @@ class ServerAsClientTest {
                 .path("deleted")
                 .asBoolean());
         assertEquals(Optional.empty(), products.get("tea"));
+        products.put("tea", "0.02");
+        long version = ok("GET", "/caches/products/entries/tea").integer("version");
+        ok("POST", "/caches/products/entries/tea/remove", "{'if_version':" + version + "}");
+        assertEquals(Optional.empty(), products.get("tea"));
         ok("DELETE", "/caches/products/entries");
         assertEquals(Optional.empty(), products.get("coffee"));
     }
@@ -175,6 +179,9 @@ class ServerAsClientTest {
                 "b",
                 ok("GET", "/sessions/" + session).body().at("/holds/0/lock").asText());
         assertEquals(1, ok("DELETE", "/locks/b").body().path("released").size());
+        long held = ok("POST", "/locks/c/acquire", acquireBody(session, "exclusive", ""))
+                .integer("token");
+        ok("POST", "/locks/c/force-release", of + "'token':" + held + "}");
         ok("GET", "/locks-graph");
         ok("GET", "/sessions");
         ok("DELETE", "/sessions/" + session);
