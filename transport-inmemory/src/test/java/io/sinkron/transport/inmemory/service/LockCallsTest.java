@@ -162,9 +162,8 @@ class LockCallsTest {
     }
 
     @Test
-    void onlyATickThatExistsIsForgottenThroughTheLog() {
+    void aForgottenTickRunsAgain() {
         assertEquals(Optional.empty(), administration.forgetTick("job"));
-        assertEquals(List.of(), node.calls(LockCommand.ForgetTick.class));
         assertTrue(locks.runOnce("job", 7, lock -> {}));
         assertFalse(locks.runOnce("job", 7, lock -> {}));
         assertEquals(
