@@ -177,7 +177,11 @@ class BankIT {
                 "--spring.r2dbc.url=" + r2dbcUrl(),
                 "--spring.r2dbc.username=test")) {
             assertEquals(1, app.exitStatus(), app::toString);
-            assertTrue(app.toString().contains("suspending functions need kotlinx-coroutines-reactor"), app::toString);
+            // The bean also returns a Flow, and the JVM lists its methods in no fixed order.
+            assertTrue(
+                    app.toString().contains("suspending functions need kotlinx-coroutines-reactor")
+                            || app.toString().contains("Withdrawals.history: a Flow needs kotlinx-coroutines-reactor"),
+                    app::toString);
         }
     }
 
