@@ -37,19 +37,16 @@ class BusyNameTest {
         assertEquals(measured.size(), documented.size(), table);
         for (int i = 0; i < measured.size(); i++) {
             BusyName.Row row = measured.get(i);
-            String[] cells = documented.get(i).replace(",", "").split("\\|", -1);
+            String[] cells = documented.get(i).split("\\|", -1);
             assertEquals(row.call(), cells[1].strip(), table);
             for (int column = 0; column < row.rates().size(); column++) {
-                double wanted = Double.parseDouble(cells[column + 2]);
+                double wanted = Double.parseDouble(cells[column + 2].replace(",", ""));
                 assertEquals(wanted, row.rates().get(column), wanted * TOLERANCE, row.call() + " differs:" + table);
             }
+            if (row.call().contains("Counters")) {
+                assertTrue(row.rates().get(0) >= row.rates().get(2) / 5, table);
+            }
         }
-        List<Double> counters = measured.stream()
-                .filter(row -> row.call().contains("Counters"))
-                .findFirst()
-                .orElseThrow()
-                .rates();
-        assertTrue(counters.get(0) >= counters.get(2) / 5, table);
     }
 
     @Test
