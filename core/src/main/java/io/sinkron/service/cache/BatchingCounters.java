@@ -150,7 +150,8 @@ final class BatchingCounters<K> implements Counters<K> {
                             call.end().completeExceptionally(Failures.cause(failure));
                         }
                     });
-            return call.future();
+            // A refusal isn't charged to any limit, so it must not wait for the application's executor.
+            return call.end().isCompletedExceptionally() ? call.end() : call.future();
         });
     }
 

@@ -284,6 +284,7 @@ class CountersTest {
         while (calls.size() <= MAX_OPEN_CALLS) {
             calls.add(counters.addAsync("k", 1, CallOptions.DEFAULT));
         }
+        assertTrue(calls.get(calls.size() - 1).isDone(), "refusals would pile up in a busy executor");
         assertInstanceOf(
                 Refusal.Overloaded.class,
                 node.failure(UnavailableException.class, calls.remove(calls.size() - 1))
