@@ -17,11 +17,11 @@ public interface Contender extends AutoCloseable {
     /** The length of a message or value. */
     int VALUE_BYTES = 100;
 
-    /** The number of operations that {@link #prepare} prepares. */
+    /** The number of operations that {@link #prepare} usually prepares. */
     int ROUND = 4_096;
 
     /**
-     * Prepares the next {@link #ROUND} operations while the clock is stopped, for work that uses something up, such as
+     * Prepares the next {@link #round} of operations while the clock is stopped, for work that uses something up, such as
      * copies to invalidate.
      *
      * @param first the number of the next operation
@@ -29,6 +29,16 @@ public interface Contender extends AutoCloseable {
      */
     default boolean prepare(long first) {
         return false;
+    }
+
+    /** Returns the number of operations after which {@link #prepare} is called again. */
+    default int round() {
+        return ROUND;
+    }
+
+    /** Returns how often an operation counts in the rate, such as once for each message of a command. */
+    default int weight() {
+        return 1;
     }
 
     /** Runs the steps from 0 to {@code count - 1} of a preparation, many at a time, and waits for them. */

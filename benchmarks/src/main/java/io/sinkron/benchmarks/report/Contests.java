@@ -34,7 +34,9 @@ final class Contests {
 
     /** Returns all contests, in an order in which few JVMs are alive at a time. The short report has fewer entries. */
     static List<Contest> all(boolean isShort) {
-        return new Contests(isShort).all();
+        List<Contest> all = new ArrayList<>(new Contests(isShort).all());
+        all.addAll(InterfaceContests.all());
+        return all;
     }
 
     private List<Contest> all() {
@@ -131,7 +133,9 @@ final class Contests {
                 "Lock and unlock: two commands",
                 90,
                 List.of(async, threads, redisson, sofa, sofaThreads, bare),
-                List.of(new Goal("lock pairs, 16 threads", threads, sofaThreads, 16, RATE, 1.15)));
+                List.of(
+                        new Goal("lock pairs, 16 threads", threads, sofaThreads, 16, RATE, 1.15),
+                        new Goal("lock pairs, 256 in flight", async, sofa, 256, RATE, 0.85)));
         return withInLong(contest, steady(Entry.peer("jgroups-raft", COUNTER, "JGroupsCounter", 1, 64, 256)));
     }
 
@@ -227,7 +231,7 @@ final class Contests {
                 "Send, receive and acknowledge a message of 100 bytes, 8 queues",
                 48,
                 List.of(ours, onRedis, redisson, synced),
-                List.of());
+                List.of(new Goal("queue cycles, 64 callers", ours, synced, 64, RATE, 1)));
     }
 
     private static Contest subscription() {

@@ -34,6 +34,11 @@ record Entry(String name, String promise, String type, int size, Jvm jvm, List<P
         return new Entry(name, promise, type.getName(), 0, new Jvm("Sinkron", 2), closed(inFlight));
     }
 
+    /** Returns an entry in the JVM that has the {@link Deployment}s. */
+    static Entry of(String name, Work work, int bytes, int... inFlight) {
+        return new Entry(name, "", Work.PREFIX + work, bytes, new Jvm("Sinkron's interfaces", 2), closed(inFlight));
+    }
+
     /** Returns an entry in the JVM of the system that is the first word of its name. */
     static Entry peer(String name, String promise, String type, int... inFlight) {
         Jvm jvm = new Jvm(name.split("[ ,']")[0], 2);
@@ -76,9 +81,9 @@ record Entry(String name, String promise, String type, int size, Jvm jvm, List<P
         return type.startsWith(Requests.class.getName()) || type.startsWith(Clients.class.getName());
     }
 
-    /** Whether it calls server processes of its own. */
+    /** Whether it calls server processes. */
     boolean needsServers() {
-        return needsJavaServers() || type.contains("Etcd");
+        return needsJavaServers() || type.contains("Etcd") || type.startsWith(Work.PREFIX);
     }
 
     boolean needsJavaServers() {
@@ -87,7 +92,7 @@ record Entry(String name, String promise, String type, int size, Jvm jvm, List<P
 
     /** Returns why it can't run here; empty if it can. */
     Optional<String> obstacle(RedisServers redis, List<Path> release) {
-        if (!exists(type)) {
+        if (!type.startsWith(Work.PREFIX) && !exists(type)) {
             return Optional.of("build with -Ppeers");
         }
         if (jvm.isRelease() && release.isEmpty()) {

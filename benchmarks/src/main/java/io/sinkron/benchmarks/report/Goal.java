@@ -9,7 +9,7 @@ import org.jspecify.annotations.NullMarked;
  * where it collapses.
  *
  * @param inFlight the most operations at a time
- * @param limit in multiples of the other entry's figure
+ * @param limit in multiples of the other entry's figure; 0 to show the ratio without a mark
  */
 @NullMarked
 record Goal(String what, Entry ours, Entry other, int inFlight, Kind kind, double limit) {
@@ -26,6 +26,9 @@ record Goal(String what, Entry ours, Entry other, int inFlight, Kind kind, doubl
         if (figure.isEmpty() || theirs.isEmpty()) {
             Entry absent = figure.isEmpty() ? ours : other;
             return Mark.missing(what, absent.name() + ", " + outcome.failures().get(absent));
+        }
+        if (limit == 0) {
+            return Mark.beside(what, figure.get(), other.name(), theirs.get());
         }
         return kind == Kind.RATE
                 ? Mark.atLeast(limit, what, figure.get(), other.name(), theirs.get())

@@ -18,10 +18,14 @@ public final class Handovers {
 
     /** Sends a message that carries its number. The result completes when a handler has it, or fails with the send. */
     public CompletionStage<?> send(long number, Function<byte[], CompletionStage<?>> send) {
+        return send(number, OnCluster.VALUE, send);
+    }
+
+    /** As {@link #send(long, Function)}, for a message with this content behind its number. */
+    public CompletionStage<?> send(long number, byte[] content, Function<byte[], CompletionStage<?>> send) {
         CompletableFuture<Long> handled = new CompletableFuture<>();
         open.put(number, handled);
-        byte[] value =
-                ByteBuffer.allocate(Contender.VALUE_BYTES).putLong(number).array();
+        byte[] value = ByteBuffer.wrap(content.clone()).putLong(number).array();
         send.apply(value).whenComplete((sent, error) -> {
             if (error != null) {
                 open.remove(number);

@@ -21,13 +21,13 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Sends small HTTP requests, and handles all responses on one thread, like the gRPC driver for etcd. A thread for each
+ * Sends HTTP requests, and handles all responses on one thread, like the gRPC driver for etcd. A thread for each
  * caller would take processor time from the servers. Thread-safe.
  */
 @NullMarked
 final class HttpDriver implements AutoCloseable {
     private static final Pattern LENGTH = Pattern.compile("(?i)\r\ncontent-length: *(\\d+)");
-    private static final int MAX_RESPONSE_BYTES = 4_096;
+    private static final int MAX_RESPONSE_BYTES = 40_000;
 
     private final Selector selector = Selector.open();
     private final Map<Integer, Deque<Connection>> idle = new ConcurrentHashMap<>();

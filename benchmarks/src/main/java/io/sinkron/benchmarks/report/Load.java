@@ -76,7 +76,7 @@ final class Load {
         do {
             long first = numbers.get();
             boolean isRound = contender.prepare(first);
-            endNumber = isRound ? first + Contender.ROUND : Long.MAX_VALUE;
+            endNumber = isRound ? first + contender.round() : Long.MAX_VALUE;
             long begin = System.nanoTime();
             endNanos = begin + length - spent;
             if (rate > 0) {
@@ -89,7 +89,7 @@ final class Load {
         Histogram all = times.getIntervalHistogram();
         double seconds = spent / NANOS_PER_SECOND;
         return new Window(
-                all.getTotalCount() / seconds,
+                contender.weight() * all.getTotalCount() / seconds,
                 all.getValueAtPercentile(50) / NANOS_PER_MICRO,
                 all.getValueAtPercentile(99) / NANOS_PER_MICRO,
                 all.getValueAtPercentile(99.9) / NANOS_PER_MICRO,

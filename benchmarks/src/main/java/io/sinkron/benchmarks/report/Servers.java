@@ -115,7 +115,8 @@ final class Servers implements AutoCloseable {
                         .start();
             }
         }
-        for (int i = 0; i < NODES; i++) {
+        // With TLS, the servers refuse these calls, so their Java clients must wait for them.
+        for (int i = 0; i < NODES && !options.contains("--tls-cert"); i++) {
             awaitReady(i);
         }
     }

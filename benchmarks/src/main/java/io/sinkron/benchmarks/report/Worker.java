@@ -245,7 +245,10 @@ public final class Worker implements AutoCloseable {
             return READY;
         }
 
-        private static Contender create(String name, int size) throws ReflectiveOperationException {
+        private static Contender create(String name, int size) throws Exception {
+            if (name.startsWith(Work.PREFIX)) {
+                return Work.valueOf(name.substring(Work.PREFIX.length())).start(size);
+            }
             Class<? extends Contender> type = Class.forName(name).asSubclass(Contender.class);
             return size == 0
                     ? type.getConstructor().newInstance()
