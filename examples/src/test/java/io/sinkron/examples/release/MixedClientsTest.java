@@ -88,8 +88,7 @@ class MixedClientsTest {
     private static String expectingDefaultDeadLetterQueues(String code) {
         String named = ".deadLetterQueue(\"sinkron:dead:\" + prefix + \"%s\"), ";
         return code.replace("assertEquals(WINDOW, ", "assertEquals(WINDOW" + named.formatted("window"))
-                .replace(
-                        "(MAX_BYTES), waiting.stats()", "(MAX_BYTES)" + named.formatted("waiting") + "waiting.stats()");
+                .replace(", waiting.stats().settings()", named.formatted("waiting") + "waiting.stats().settings()");
     }
 
     /** Returns the last line of a {@link ClientTour}, which names the cluster's level and the clients' code. */
