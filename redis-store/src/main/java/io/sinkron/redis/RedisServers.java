@@ -85,6 +85,8 @@ final class RedisServers implements AutoCloseable {
 
     private final AtomicLong unnamed = new AtomicLong();
 
+    private volatile boolean checksAsAtStart;
+
     /**
      * A connection whose server is ready.
      *
@@ -246,7 +248,7 @@ final class RedisServers implements AutoCloseable {
         Optional<String> refusal = durability.isReplica()
                 ? Optional.of("READONLY: it is a replica, but Sinkron needs the primary")
                         .filter(reason -> !isSeed)
-                : durability.refusal(options.acknowledge());
+                : refusal(durability);
         if (refusal.isPresent()) {
             return CompletableFuture.failedFuture(new StoreException(refusal.get(), false));
         } else if (isSeed) {
@@ -262,6 +264,19 @@ final class RedisServers implements AutoCloseable {
         answers.add(functions);
         return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
                 .thenApply(all -> server(connection, slots, Waits.join(functions), durability));
+    }
+
+    private Optional<String> refusal(DurabilityCheck server) {
+        Acknowledge acknowledge = options.acknowledge();
+        return server.refusal(acknowledge)
+                .or(() -> checksAsAtStart
+                        ? DurabilityCheck.refusalOfStart(Stream.of(server.risks(acknowledge)), acknowledge)
+                        : Optional.empty());
+    }
+
+    /** Sets whether new connections refuse a server with which a node must not start. */
+    void checkAsAtStart(boolean isOn) {
+        checksAsAtStart = isOn;
     }
 
     /** A proxy that checks slots calls itself a single server, so only a script with keys of two slots can tell. */
