@@ -35,6 +35,7 @@ package io.sinkron.cache;
  *       store has its result.
  *   <li>If another call wrote the key before your repetition, the writer gets that newer value. If the entry was removed
  *       or has expired meanwhile, the repetition ends with {@link io.sinkron.IndeterminateException}: read the key.
+ *       A repeated {@code put} or {@code replaceIfVersion} instead passes its own value and its first version again.
  *   <li>Loads wait while the writer deletes a key.
  *   <li>An entry is neither evicted nor expired while its writer runs. It is safe from eviction for the
  *       {@linkplain CacheConfig.Builder#writeTimeout writeTimeout} and two seconds. If it should expire sooner than that,

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -74,6 +75,23 @@ class TakenBackTest {
         three.await(write(2, operation));
         assertEquals(11L, store.value("k"), "a repetition after the success has no effect");
         assertEquals(Optional.of(11L), three.call(0, () -> cache(0).get("k")));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aConditionalPutThatIsRepeatedAfterARemovalGetsItsFirstAnswer(boolean isIfAbsent) {
+        long seen = isIfAbsent ? 0 : three.await(cache(0).putAsync("k", 10L, PutOptions.DEFAULT, CallOptions.DEFAULT));
+        IntFunction<CompletableFuture<?>> put = node -> isIfAbsent
+                ? cache(node).putAsync("k", 11L, PutOptions.DEFAULT.ifVersion(0), ONCE)
+                : cache(node).replaceIfVersionAsync("k", seen, 11L, PutOptions.DEFAULT, ONCE);
+        Object first = three.await(put.apply(0));
+        assertEquals(11L, store.value("k"));
+        three.run(1, () -> cache(1).remove("k"));
+        int writes = store.writes.get();
+        assertEquals(first, three.await(put.apply(2)));
+        assertEquals(writes + 1, store.writes.get(), "the first attempt may not have reached the store");
+        assertNull(store.value("k"));
+        assertEquals(Optional.empty(), three.call(0, () -> cache(0).get("k")));
     }
 
     @Test
