@@ -159,6 +159,21 @@ class DeadLettersTest extends BrokerScenario {
     }
 
     @Test
+    void theOwnerNamesTheDefaultQueueAgainAfterAFailoverHasLostTheName() {
+        enqueue("jobs", 1);
+        Delivery job = deliveries(cluster.await(other, "jobs", dequeue(1, 0))).get(0);
+        QueueOp unnamed = new QueueOp.Configure(QueueSettings.defaults());
+        cluster.store.execute("jobs", describe("jobs").epoch(), List.of(unnamed), cluster.storeMillis());
+        cluster.faults = new BrokerCluster.Faults(0, 0, 1, 0, 1);
+        cluster.call(other, "jobs", operate(new QueueOp.Nack(List.of(job.receipt()), 0, true, "bad")), 5_000);
+        cluster.runFor(100);
+        cluster.faults = BrokerCluster.Faults.NONE;
+        cluster.runFor(LONG);
+        assertEquals(List.of("jobs", "sinkron:dead:jobs"), cluster.store.names());
+        assertEquals(List.of(1L, 0L, 0L), counts("sinkron:dead:jobs"));
+    }
+
+    @Test
     void theFirstSendTakesOneCallOfTheStoreAndAnExistingQueueNoFurtherStep() {
         List<String> done = new ArrayList<>();
         cluster.witnesses.add((queue, op, answer) -> done.add(op.getClass().getSimpleName()));
