@@ -84,6 +84,57 @@ class DefaultDeadLetterQueueTest {
     }
 
     @Test
+    void raisedBoundsOfTheSourceLetALargerDeadLetterMove() {
+        fillBoth();
+        jobs.configure(QueueSettings.defaults().maxLength(3).maxBytes(1 << 20).retention(Duration.ofDays(2)));
+        jobs.reconfigure(settings -> settings.maxBytes(0));
+        assertEquals(
+                jobs.stats().settings().deadLetterQueue("sinkron:dead:" + DEAD),
+                queue(DEAD).stats().settings());
+        assertEquals(List.of("job", "job"), List.of(next(DEAD), next(DEAD)));
+
+        MessageQueue<String> small = queue("small");
+        MessageQueue<String> dead = queue("sinkron:dead:small");
+        small.configure(QueueSettings.defaults().maxBytes(2_000));
+        sendAndReject(small);
+        rejectNext(dead);
+        assertEquals("job", next("sinkron:dead:sinkron:dead:small"));
+        small.reconfigure(settings -> settings.maxBytes(100_000));
+        String large = "x".repeat(10_000);
+        small.send(large);
+        rejectNext(small);
+        rejectNext(dead);
+        assertEquals(large, next("sinkron:dead:sinkron:dead:small"));
+    }
+
+    @Test
+    void itsBoundsAreNeverLoweredAndTighterOnesOfItsOwnStay() {
+        fillBoth();
+        QueueSettings own = queue(DEAD)
+                .reconfigure(settings -> settings.maxBytes(5_000).maxLength(50).maxDeliveries(3));
+        jobs.configure(QueueSettings.defaults().maxLength(20).retention(Duration.ofHours(1)));
+        assertEquals(own, queue(DEAD).stats().settings());
+        jobs.reconfigure(settings -> settings.maxLength(60));
+        assertEquals(own.maxLength(60), queue(DEAD).stats().settings());
+    }
+
+    @Test
+    void copiedSettingsLeadToTheDefaultQueueOfTheCopy() {
+        QueueSettings settings = QueueSettings.defaults().maxDeliveries(3);
+        jobs.configure(settings);
+        MessageQueue<String> mails = queue("mails");
+        mails.configure(jobs.stats().settings());
+        assertEquals(
+                settings.deadLetterQueue("sinkron:dead:mails"), mails.stats().settings());
+        sendAndReject(mails);
+        assertEquals("job", next("sinkron:dead:mails"));
+        queue(DEAD).configure(jobs.stats().settings());
+        assertEquals(
+                settings.deadLetterQueue("sinkron:dead:" + DEAD),
+                queue(DEAD).stats().settings());
+    }
+
+    @Test
     void purgeAndDropOfTheSourceRemoveNoDeadLetterUnasked() {
         fillBoth();
         assertEquals(0, node.queues().purge("jobs"));

@@ -181,6 +181,12 @@ class GateTest {
     }
 
     @Test
+    void copiedSettingsNeedNoRightToTheDefaultDeadLetterQueueOfTheOriginal() {
+        QueueOp copy = new QueueOp.Configure(QueueSettings.defaults().deadLetterQueue("sinkron:dead:orders"));
+        assertAllowed(USED, queue -> List.of(to(queue, copy)));
+    }
+
+    @Test
     void aSenderMayOnlySendAndReadStatistics() {
         assertAllowed(
                 SENT,

@@ -33,9 +33,7 @@ final class QueueJson {
         int maxDeliveries =
                 Math.toIntExact(body.integer("max_deliveries", 0, Limits.MAX_DELIVERIES, defaults.maxDeliveries()));
         var deadLetter = body.nullableText("dead_letter", 1, Limits.MAX_NAME_BYTES);
-        deadLetter
-                .filter(to -> !to.equals(DeadLetters.queueOf(queue)))
-                .ifPresent(to -> checkOther("dead_letter", queue, to));
+        DeadLetters.chosen(deadLetter).ifPresent(to -> checkOther("dead_letter", queue, to));
         long maxLength = body.integer("max_length", 0, Limits.MAX_QUEUE_LENGTH, defaults.maxLength());
         long maxBytes = body.integer("max_bytes", 0, QueueSettings.MAX_BYTES, defaults.maxBytes());
         long retention = body.integer("retention_ms", 0, QueueSettings.MAX_DELAY_MILLIS, defaults.retentionMillis());

@@ -124,6 +124,17 @@ class FailedMessagesTest {
             queue.configure(ONCE);
             next(queue);
         });
+        add("copied-settings", (queue, name) -> {
+            queue.configure(queue("rejected").stats().settings());
+            reject(queue);
+        });
+        add("raised-bounds", (queue, name) -> {
+            QueueSettings tiny = QueueSettings.defaults().maxBytes(1);
+            queue.configure(tiny);
+            queue("sinkron:dead:" + name).configure(tiny);
+            queue.configure(tiny.maxBytes(1 << 20));
+            reject(queue);
+        });
         add("interrupted", (queue, name) -> {
             queue.configure(ONCE);
             queue.subscribe(message -> Thread.currentThread().interrupt(), QUICK);

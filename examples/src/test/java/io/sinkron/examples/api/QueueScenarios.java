@@ -119,6 +119,9 @@ final class QueueScenarios extends ContractScenarios {
         Answer defaults = any().call("PUT", "/queues/" + queue).is(200);
         assertEquals(30000, defaults.integer("visibility_timeout_ms"));
         assertEquals("sinkron:dead:" + queue, defaults.text("dead_letter"));
+        Answer copy = any().call("PUT", "/queues/" + dead, "{'dead_letter':'sinkron:dead:" + queue + "'}")
+                .is(200);
+        assertEquals("sinkron:dead:" + dead, copy.text("dead_letter"));
         any().call("PUT", "/queues/" + queue, "{'dead_letter':null}").is(200);
         assertTrue(any().call("GET", "/queues")
                 .is(200)

@@ -122,6 +122,12 @@ class RouteRightsTest {
     }
 
     @Test
+    void copiedSettingsNeedNoRightToTheDefaultDeadLetterQueueOfTheOriginal() {
+        assertTrue(isAllowed("billing", "PUT /queues/billing:a", "{'dead_letter':'sinkron:dead:orders'}"));
+        assertFalse(isAllowed("billing", "POST /queues/billing:a/redrive", "{'to':'sinkron:dead:orders'}"));
+    }
+
+    @Test
     void aRedriveWithoutATargetSkipsTheOriginsThatTheTokenMayNotSendTo() {
         assertFalse(isAllowed("billing", "POST /queues/billing:dead/redrive?at=n2", "{}"));
         try (Sinkron node = Sinkron.inMemory()) {

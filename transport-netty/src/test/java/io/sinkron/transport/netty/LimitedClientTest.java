@@ -126,6 +126,25 @@ class LimitedClientTest {
     }
 
     @Test
+    void aServiceCopiesSettingsAndRaisesTheBoundsOfItsDefaultDeadLetterQueue() {
+        QueueSettings small = QueueSettings.defaults().maxLength(1);
+        member.queue("orders", Codec.utf8()).configure(QueueSettings.defaults());
+        MessageQueue<String> copy = billing.queue("billing:copy", Codec.utf8());
+        copy.configure(billing.queue("orders", Codec.utf8()).stats().settings().maxLength(1));
+        MessageQueue<String> dead = member.queue("sinkron:dead:billing:copy", Codec.utf8());
+        copy.send("bad");
+        copy.receive(1, Duration.ofSeconds(30)).get(0).reject("bad");
+        assertEquals(1, dead.receive(1, Duration.ofSeconds(30)).size());
+        copy.configure(small.maxLength(2));
+        assertEquals(2, dead.stats().settings().maxLength());
+
+        // The service may not store these settings, which must not keep it from changing its own.
+        dead.reconfigure(settings -> settings.deadLetterQueue("shop:failed"));
+        copy.configure(small.maxLength(3));
+        assertEquals(3, copy.stats().settings().maxLength());
+    }
+
+    @Test
     void aRedriveSkipsTheOriginsThatTheServiceMayNotSendTo() {
         for (String origin : List.of("shop:returned", "billing:returned")) {
             member.queue(origin, Codec.utf8())
