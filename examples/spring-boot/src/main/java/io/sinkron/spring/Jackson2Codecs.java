@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.beans.factory.BeanFactory;
 
@@ -48,7 +49,17 @@ final class Jackson2Codecs implements Codecs {
         return new JacksonCodec<>(
                 mapper.writerFor(javaType)::writeValueAsBytes,
                 mapper.readerFor(javaType)::readValue,
-                () -> decoders(javaType));
+                () -> decoders(javaType),
+                this::settings);
+    }
+
+    private JacksonCodec.ClassSettings settings(Class<?> type) {
+        var config = mapper.getSerializationConfig();
+        var ignorals = config.getDefaultPropertyIgnorals(type);
+        return new JacksonCodec.ClassSettings(
+                config.findMixInClassFor(type),
+                ignorals == null ? Set.of() : ignorals.getIgnored(),
+                Boolean.TRUE.equals(config.getConfigOverride(type).getIsIgnoredType()));
     }
 
     private List<?> decoders(JavaType type) throws IOException {

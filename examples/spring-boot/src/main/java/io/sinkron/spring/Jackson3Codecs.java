@@ -5,6 +5,7 @@ import io.sinkron.spring.cache.JacksonCodec;
 import java.lang.reflect.Type;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.beans.factory.BeanFactory;
 import tools.jackson.core.JsonParser;
@@ -47,7 +48,17 @@ final class Jackson3Codecs implements Codecs {
         return new JacksonCodec<>(
                 mapper.writerFor(javaType)::writeValueAsBytes,
                 mapper.readerFor(javaType)::readValue,
-                () -> decoders(javaType));
+                () -> decoders(javaType),
+                this::settings);
+    }
+
+    private JacksonCodec.ClassSettings settings(Class<?> type) {
+        var config = mapper.serializationConfig();
+        var ignorals = config.getDefaultPropertyIgnorals(type);
+        return new JacksonCodec.ClassSettings(
+                config.findMixInClassFor(type),
+                ignorals == null ? Set.of() : ignorals.getIgnored(),
+                Boolean.TRUE.equals(config.getConfigOverride(type).getIsIgnoredType()));
     }
 
     private List<?> decoders(JavaType type) {

@@ -8,6 +8,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -44,6 +45,12 @@ public final class JacksonCodec<T> implements Codec<T> {
     private final Conversion<T, byte[]> encoder;
     private final Conversion<byte[], T> decoder;
     private final SingletonSupplier<Boolean> isPure;
+    private final Function<Class<?>, ClassSettings> settings;
+
+    /** What a mapper has configured for a class, apart from the annotations of that class. */
+    public record ClassSettings(@Nullable Class<?> mixIn, Set<String> ignoredProperties, boolean isIgnored) {
+        private static final ClassSettings NONE = new ClassSettings(null, Set.of(), false);
+    }
 
     /**
      * Creates a codec.
@@ -51,7 +58,12 @@ public final class JacksonCodec<T> implements Codec<T> {
      * @param decoders returns the type's deserializer, and any objects in the mapper's configuration that may run
      *     application code during decoding
      */
-    public JacksonCodec(Conversion<T, byte[]> encoder, Conversion<byte[], T> decoder, Callable<List<?>> decoders) {
+    public JacksonCodec(
+            Conversion<T, byte[]> encoder,
+            Conversion<byte[], T> decoder,
+            Callable<List<?>> decoders,
+            Function<Class<?>, ClassSettings> settings) {
+        this.settings = settings;
         this.encoder = encoder;
         this.decoder = decoder;
         this.isPure = SingletonSupplier.of(() -> arePure(decoders));
@@ -75,6 +87,11 @@ public final class JacksonCodec<T> implements Codec<T> {
     @Override
     public String toString() {
         return id();
+    }
+
+    /** Returns the settings of the mapper behind a codec, which are empty if the codec is the application's own. */
+    static ClassSettings settingsOf(Codec<?> codec, Class<?> type) {
+        return codec instanceof JacksonCodec<?> jackson ? jackson.settings.apply(type) : ClassSettings.NONE;
     }
 
     boolean isPure() {

@@ -1,8 +1,10 @@
 package io.sinkron.spring.cache;
 
-import java.lang.reflect.AnnotatedElement;
+import io.sinkron.Codec;
 import java.lang.reflect.Field;
+import java.lang.reflect.Type;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
@@ -11,14 +13,14 @@ import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
-import java.util.stream.Stream;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.annotation.AnnotationUtils;
-import org.springframework.util.StringUtils;
 
 /**
  * Finds a field of a value whose content doesn't come back from JSON. A number or a collection that comes back as
@@ -27,24 +29,10 @@ import org.springframework.util.StringUtils;
  */
 @NullMarked
 final class LostFields {
-    private static final ClassValue<List<Field>> EXPECTED = new ClassValue<>() {
-        @Override
-        protected List<Field> computeValue(Class<?> type) {
-            return ValueFields.of(type).stream()
-                    .filter(field -> !isExcluded(type, field))
-                    .toList();
-        }
-    };
-
-    private final Copier copier;
+    private final Function<Type, Codec<Object>> codecs;
+    private final ExcludedFields excluded;
     private final Queue<Part> open = new ArrayDeque<>();
     private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-
-    /** Copies an object by writing it as JSON and reading that JSON back as the same class. */
-    interface Copier {
-        @Nullable
-        Object copy(Object value) throws Exception;
-    }
 
     /**
      * An object that is still to be compared with its copy.
@@ -55,13 +43,15 @@ final class LostFields {
     private record Part(
             Object value, @Nullable Object copy, @Nullable Field holder) {}
 
-    private LostFields(Copier copier) {
-        this.copier = copier;
+    private LostFields(Function<Type, Codec<Object>> codecs, ExcludedFields excluded) {
+        this.codecs = codecs;
+        this.excluded = excluded;
     }
 
     /** Returns a field whose content the copy has lost, searching outer objects first. Never fails. */
-    static Optional<Field> find(Object value, @Nullable Object copy, Copier copier) {
-        LostFields search = new LostFields(copier);
+    static Optional<Field> find(
+            Object value, @Nullable Object copy, Function<Type, Codec<Object>> codecs, ExcludedFields excluded) {
+        LostFields search = new LostFields(codecs, excluded);
         search.add(value, copy, null);
         Optional<Field> lost = Optional.empty();
         while (lost.isEmpty() && !search.open.isEmpty()) {
@@ -90,7 +80,10 @@ final class LostFields {
             return Optional.ofNullable(isChanged ? holder : null);
         } else if (elements != null) {
             Collection<?> copies = elements(copy);
-            if (holder != null && copies != null && copies.size() != elements.size() && !isCustomized(holder)) {
+            if (holder != null
+                    && copies != null
+                    && count(copies) != count(elements)
+                    && !excluded.isCustomized(holder)) {
                 return Optional.of(holder);
             }
             addElements(part, elements, copies);
@@ -99,7 +92,8 @@ final class LostFields {
             return Optional.empty();
         }
         if (copy == null || copy.getClass() == Object.class || !copy.getClass().isInstance(value)) {
-            copy = holder == null || !isCustomized(holder) ? copier.copy(value) : null;
+            Codec<Object> codec = codecs.apply(value.getClass());
+            copy = holder == null || !excluded.isCustomized(holder) ? codec.decode(codec.encode(value)) : null;
         }
         return copy == null ? Optional.empty() : compareFields(value, copy, holder);
     }
@@ -117,11 +111,20 @@ final class LostFields {
     }
 
     private Optional<Field> compareFields(Object value, Object copy, @Nullable Field holder) {
-        for (Field field : EXPECTED.get(value.getClass())) {
+        for (Field field : excluded.remaining(value.getClass(), holder)) {
             Object content = ValueFields.read(field, value);
-            Object copied = field.getDeclaringClass().isInstance(copy) ? ValueFields.read(field, copy) : null;
-            if (content == null || content == copied || (holder != null && ignores(declarations(holder), field))) {
+            Object copied = read(field, copy);
+            if (content == null || content == copied) {
                 continue;
+            } else if (copied == null || (isSimple(content) && !content.equals(copied))) {
+                // The field may only remember a result of hashCode or toString, which differs for an inexact copy.
+                List<Object> results = computeResults(copy);
+                Object computed = read(field, copy);
+                boolean isHash = computed instanceof Integer hash && hash != 0;
+                if (results.contains(computed) && (isHash || !Objects.equals(computed, copied))) {
+                    continue;
+                }
+                copied = computed;
             }
             Collection<?> elements = elements(content);
             if (copied == null && !"".equals(content) && (elements == null || !elements.isEmpty())) {
@@ -132,46 +135,26 @@ final class LostFields {
         return Optional.empty();
     }
 
-    /**
-     * Returns whether the application has kept a field out of JSON on purpose. Generated fields and back references
-     * count too: Jackson restores a back reference only when it reads the parent, so a copy of the child lacks it.
-     */
-    private static boolean isExcluded(Class<?> type, Field field) {
-        return !DirectCalls.mayBeWritten(field)
-                || field.getName().contains("$")
-                || ValueFields.hasAnnotation(field.getType(), "JsonIgnoreType")
-                || ignores(Stream.<Class<?>>iterate(type, at -> at != null, Class::getSuperclass), field)
-                || declarations(type, field)
-                        .anyMatch(at -> ValueFields.hasAnnotation(at, "JsonIgnore")
-                                || ValueFields.hasAnnotation(at, "JsonBackReference"));
+    private static @Nullable Object read(Field field, Object copy) {
+        return field.getDeclaringClass().isInstance(copy) ? ValueFields.read(field, copy) : null;
     }
 
-    /** Returns whether one of the elements has a {@code @JsonIgnoreProperties} that names the field. */
-    private static boolean ignores(Stream<? extends AnnotatedElement> elements, Field field) {
-        return elements.flatMap(element -> Stream.of(element.getAnnotations()))
-                .anyMatch(found -> found.annotationType().getSimpleName().equals("JsonIgnoreProperties")
-                        && AnnotationUtils.getValue(found) instanceof String[] names
-                        && List.of(names).contains(field.getName()));
+    /** Calls the methods whose results an object may compute lazily, and returns the results of those that work. */
+    private static List<Object> computeResults(Object copy) {
+        List<Object> results = new ArrayList<>();
+        for (Supplier<Object> method : List.<Supplier<Object>>of(copy::hashCode, copy::toString)) {
+            try {
+                results.add(method.get());
+            } catch (RuntimeException | StackOverflowError failed) {
+                // The method may need the very field that is lost.
+            }
+        }
+        return results;
     }
 
-    /** Returns whether a field's annotations may leave out parts of its content, or write it in their own way. */
-    private static boolean isCustomized(Field field) {
-        return declarations(field)
-                .flatMap(element -> Stream.of(element.getAnnotations()))
-                .map(found -> found.annotationType().getSimpleName())
-                .anyMatch(name -> name.startsWith("Json") && !name.equals("JsonProperty"));
-    }
-
-    private static Stream<AnnotatedElement> declarations(Field field) {
-        return declarations(field.getDeclaringClass(), field);
-    }
-
-    /** Returns a field and its accessors, any of which may have Jackson's annotations for the property. */
-    private static Stream<AnnotatedElement> declarations(Class<?> type, Field field) {
-        String name = StringUtils.capitalize(field.getName());
-        List<String> accessors = List.of(field.getName(), "get" + name, "is" + name, "set" + name);
-        return Stream.concat(
-                Stream.of(field), Stream.of(type.getMethods()).filter(method -> accessors.contains(method.getName())));
+    /** Counts the elements that aren't null, because a mapper may omit the others. */
+    private static long count(Collection<?> elements) {
+        return elements.stream().filter(Objects::nonNull).count();
     }
 
     private static boolean isSimple(Object value) {
