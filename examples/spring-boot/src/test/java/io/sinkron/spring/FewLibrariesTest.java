@@ -2,6 +2,7 @@ package io.sinkron.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
@@ -16,12 +17,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.cache.Cache;
+import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
 
 /** The starter on a class path without any of the libraries that an application may lack or exclude. */
 @Tag("slow")
@@ -61,8 +69,48 @@ class FewLibrariesTest {
         }
     }
 
+    /** Has a decorator that skips each read, on that class path. */
+    @EnableAutoConfiguration
+    @EnableCaching(proxyTargetClass = true)
+    public static class SkippedReads implements Callable<String> {
+        @Bean
+        static CacheResolver skipping(CacheManager manager) {
+            return operation -> {
+                ProxyFactory proxy = new ProxyFactory(manager.getCache("texts"));
+                proxy.addAdvice(
+                        (MethodInterceptor) call -> call.getMethod().getName().equals("get") ? null : call.proceed());
+                return List.of((Cache) proxy.getProxy());
+            };
+        }
+
+        @Cacheable(cacheResolver = "skipping")
+        public String text() {
+            return "tea";
+        }
+
+        @Override
+        public String call() {
+            try (var app = new AnnotationConfigApplicationContext(SkippedReads.class)) {
+                return assertThrows(IllegalStateException.class, app.getBean(SkippedReads.class)::text)
+                        .getMessage();
+            }
+        }
+    }
+
     @Test
     void locksAndListenersWorkAndJsonNamesItsRemedy() throws Exception {
+        assertEquals(
+                "hello under mails; JSON needs Jackson: add spring-boot-starter-json, or define a Codecs bean",
+                run(App.class));
+    }
+
+    @Test
+    void aLoadWithoutAReadNamesItsRemedy() throws Exception {
+        String refusal = (String) run(SkippedReads.class);
+        assertTrue(refusal.contains("'texts'") && refusal.contains("add spring-tx"), refusal);
+    }
+
+    private static Object run(Class<? extends Callable<String>> app) throws Exception {
         List<URL> path = new ArrayList<>();
         for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
             if (!OPTIONAL.matcher(entry).find()) {
@@ -72,13 +120,11 @@ class FewLibrariesTest {
         try (URLClassLoader loader =
                 new URLClassLoader(path.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
             FutureTask<?> run = new FutureTask<>((Callable<?>)
-                    loader.loadClass(App.class.getName()).getConstructor().newInstance());
+                    loader.loadClass(app.getName()).getConstructor().newInstance());
             Thread thread = new Thread(run);
             thread.setContextClassLoader(loader);
             thread.start();
-            assertEquals(
-                    "hello under mails; JSON needs Jackson: add spring-boot-starter-json, or define a Codecs bean",
-                    run.get(3, TimeUnit.MINUTES));
+            return run.get(3, TimeUnit.MINUTES);
         }
     }
 }

@@ -10,12 +10,14 @@ import io.sinkron.Sinkron;
 import io.sinkron.spring.CacheRoute.Shop;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import javax.cache.annotation.CacheKey;
 import javax.cache.annotation.CacheResult;
 import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -23,6 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.factory.InitializingBean;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.AnnotationCacheOperationSource;
@@ -35,9 +38,11 @@ import org.springframework.cache.interceptor.CacheInterceptor;
 import org.springframework.cache.interceptor.CacheOperation;
 import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.cache.interceptor.LoggingCacheErrorHandler;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
+import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
@@ -227,6 +232,76 @@ class UnusualRoutesTest {
         }
     }
 
+    /** Reads on another thread, as a time limiter does, and adds a prefix to each key. */
+    private static Object readElsewhere(MethodInvocation call) throws Throwable {
+        Object[] arguments = call.getArguments();
+        if (arguments.length > 0) {
+            arguments[0] = "tenant:" + arguments[0];
+        }
+        Cache cache = (Cache) call.getThis();
+        return switch (call.getMethod().getName()) {
+            case "get" -> Apps.inThread(() -> cache.get(arguments[0])).join();
+            case "retrieve" -> Apps.inThread(() -> cache.retrieve(arguments[0]).join());
+            default -> call.proceed();
+        };
+    }
+
+    @Test
+    void aDecoratorMayReadOnAnotherThread() {
+        try (var app = decoratedBy(UnusualRoutesTest::readElsewhere)) {
+            Shop shop = app.getBean(Shop.class);
+            shop.price("plain", () -> 1L);
+            assertEquals(1, shop.price("plain", hit()));
+            shop.later("future", () -> CompletableFuture.completedFuture(1L)).join();
+            assertEquals(1, shop.later("future", hit()).join());
+
+            shop.price("evicted", () -> {
+                shop.evict("evicted");
+                return 1L;
+            });
+            assertEquals(2, shop.price("evicted", () -> 2L));
+            shop.price("put", () -> shop.save("put", 2L) - 1);
+            assertEquals(2, shop.price("put", hit()));
+        }
+    }
+
+    @Test
+    void aLoadThatIsReadOnAnotherThreadIsCachedOnlyAtTheCommit() {
+        try (var app = decoratedBy(UnusualRoutesTest::readElsewhere)) {
+            Shop shop = app.getBean(Shop.class);
+            TransactionTemplate transaction = new TransactionTemplate(new FakeTransactions());
+            transaction.executeWithoutResult(status -> {
+                shop.price("k", () -> 1L);
+                status.setRollbackOnly();
+            });
+            transaction.executeWithoutResult(status -> {
+                assertEquals(2, shop.price("k", () -> 2L));
+                shop.price("evicted", () -> {
+                    Apps.inThread(() -> cache(app, "prices").evictIfPresent("evicted"))
+                            .join();
+                    return 1L;
+                });
+            });
+            assertEquals(2, shop.price("k", hit()));
+            assertEquals(2, shop.price("evicted", () -> 2L));
+        }
+    }
+
+    @Test
+    void aDecoratorMaySkipTheReadToRefreshAValue() {
+        AtomicBoolean skips = new AtomicBoolean();
+        try (var app = decoratedBy(
+                call -> call.getMethod().getName().equals("get") && skips.getAndSet(false) ? null : call.proceed())) {
+            Shop shop = app.getBean(Shop.class);
+            shop.price("k", () -> 0L);
+            skips.set(true);
+            shop.price("k", () -> 1L);
+            assertEquals(1, shop.price("k", hit()));
+            skips.set(true);
+            assertDropsAnOutdatedLoad(shop);
+        }
+    }
+
     @Test
     void aPutThatADecoratorHoldsBackEndsWithItsSavepoint() {
         try (var app = CacheRoute.PROXY_UNDER_DECORATOR.start(node, namespace)) {
@@ -250,6 +325,60 @@ class UnusualRoutesTest {
             child.setParent(parent);
             child.register(Child.class, Shop.class);
             child.refresh();
+            assertDropsAnOutdatedLoad(child.getBean(Shop.class));
+        }
+    }
+
+    static class Results {
+        @CacheResult(cacheName = "results")
+        public Long result(@CacheKey String key, Supplier<Long> source) {
+            return source.get();
+        }
+    }
+
+    @Test
+    void aChildContextMayCallCachedMethodsWhileItStarts() {
+        try (var parent = CacheRoute.DEFAULT.start(node, namespace);
+                var child = new AnnotationConfigApplicationContext()) {
+            Runnable warmUp = () -> {
+                Shop shop = child.getBean(Shop.class);
+                shop.price("early", () -> {
+                    shop.evict("early");
+                    return 1L;
+                });
+                shop.later("future", () -> CompletableFuture.completedFuture(1L))
+                        .join();
+                child.getBean(Results.class).result("early", () -> 1L);
+            };
+            child.setParent(parent);
+            child.register(Child.class, Shop.class, Results.class);
+            child.registerBean(InitializingBean.class, () -> warmUp::run);
+            child.addApplicationListener((ApplicationListener<ContextRefreshedEvent>) refreshed -> warmUp.run());
+            child.refresh();
+
+            assertEquals(2, child.getBean(Shop.class).price("early", () -> 2L));
+            assertDropsAnOutdatedLoad(child.getBean(Shop.class));
+            Results results = child.getBean(Results.class);
+            results.result("k", () -> {
+                cache(parent, "results").clear();
+                return 1L;
+            });
+            assertEquals(2, results.result("k", () -> 2L));
+            assertEquals(2, results.result("k", hit()));
+        }
+    }
+
+    @Test
+    void aChildContextWithTheStarterCachesOnAnyThreadWhileItStarts() {
+        try (var parent = CacheRoute.DEFAULT.start(node, namespace);
+                var child = new AnnotationConfigApplicationContext()) {
+            child.setParent(parent);
+            child.register(Child.class, Shop.class, Apps.Starter.class);
+            child.addApplicationListener((ApplicationListener<ContextRefreshedEvent>) refreshed -> Apps.inThread(
+                            () -> child.getBean(Shop.class).price("early", () -> 1L))
+                    .join());
+            child.refresh();
+            assertEquals(1, child.getBean(Shop.class).price("early", hit()));
             assertDropsAnOutdatedLoad(child.getBean(Shop.class));
         }
     }

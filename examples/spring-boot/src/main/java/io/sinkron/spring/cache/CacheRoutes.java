@@ -34,16 +34,25 @@ public final class CacheRoutes
 
     @Override
     public void afterPropertiesSet() {
-        aspects.forEach(aspect -> ViewResolver.install(aspect, manager, beans, true));
+        aspects.forEach(aspect -> ViewResolver.install(aspect, () -> manager, beans, true));
     }
 
-    /** Connects the interceptors of a child context, which uses the cache manager of its parent. */
     @Override
     public void onApplicationEvent(ContextRefreshedEvent refreshed) {
-        ApplicationContext child = refreshed.getApplicationContext();
+        connectChild(refreshed.getApplicationContext());
+    }
+
+    /**
+     * Connects the interceptors of a child context, which may use the cache manager of its parent. A child without the
+     * starter is unknown to its parent until it has been refreshed.
+     */
+    public static void connectChild(ApplicationContext child) {
         child.getBeansOfType(CacheAspectSupport.class, false, false)
                 .values()
-                .forEach(aspect -> ViewResolver.install(aspect, manager, child, false));
+                .forEach(aspect -> ViewResolver.install(aspect, () -> child.getBean(CacheManager.class), child, false));
+        if (child.containsLocalBean("jCacheOperationSource")) {
+            ContextSupport.JCacheSource.connect(child);
+        }
     }
 
     /**

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -80,13 +81,15 @@ final class ViewResolver implements CacheResolver, CacheOperationSource {
      * Connects an interceptor, unless it is connected already.
      *
      * @param manager serves the interceptor if it has no resolver
-     * @param isTyped whether the operations that name nothing are {@linkplain CacheOperationCall#views typed}
+     * @param isTyped whether the operations that name nothing are {@linkplain CacheOperationCall#views typed}; false
+     *     for the interceptor of a child context
      */
-    static void install(CacheAspectSupport aspect, CacheManager manager, ListableBeanFactory beans, boolean isTyped) {
+    static void install(
+            CacheAspectSupport aspect, Supplier<CacheManager> manager, ListableBeanFactory beans, boolean isTyped) {
         CacheResolver own = aspect.getCacheResolver();
         if (!(own instanceof ViewResolver)) {
-            ViewResolver resolver =
-                    new ViewResolver(aspect, own != null ? own : new SimpleCacheResolver(manager), beans, isTyped);
+            CacheResolver usual = own != null ? own : new SimpleCacheResolver(manager.get());
+            ViewResolver resolver = new ViewResolver(aspect, usual, beans, isTyped);
             aspect.setCacheResolver(resolver);
             aspect.setCacheOperationSource(resolver);
         }
@@ -101,27 +104,37 @@ final class ViewResolver implements CacheResolver, CacheOperationSource {
     public @Nullable Collection<CacheOperation> getCacheOperations(Method method, @Nullable Class<?> beanClass) {
         Collection<CacheOperation> declared = source.getCacheOperations(method, beanClass);
         // A copy would reach the wrong caches if the application has given the interceptor another resolver.
-        if (declared == null || !hasNames(declared) || !equals(aspect.getCacheResolver())) {
+        if (declared == null || !needCopies(declared) || !equals(aspect.getCacheResolver())) {
             return declared;
         }
         List<CacheOperation> operations = new ArrayList<>(declared.size());
         for (CacheOperation operation : declared) {
-            operations.add(hasName(operation) ? copies.computeIfAbsent(operation, this::copy) : operation);
+            operations.add(needsCopy(operation) ? copies.computeIfAbsent(operation, this::copy) : operation);
         }
         return operations;
     }
 
-    private static boolean hasNames(Collection<CacheOperation> operations) {
+    private boolean needCopies(Collection<CacheOperation> operations) {
+        if (operations instanceof List<CacheOperation> list && list.size() == 1) {
+            // Each hit passes here, so the usual case does without an iterator.
+            return needsCopy(list.get(0));
+        }
         for (CacheOperation operation : operations) {
-            if (hasName(operation)) {
+            if (needsCopy(operation)) {
                 return true;
             }
         }
         return false;
     }
 
-    private static boolean hasName(CacheOperation operation) {
-        return StringUtils.hasText(operation.getCacheManager()) || StringUtils.hasText(operation.getCacheResolver());
+    /**
+     * The interceptor of a child context may have run before it was connected. Spring keeps the resolver that an
+     * operation had at its first call, so only a copy reaches this one.
+     */
+    private boolean needsCopy(CacheOperation operation) {
+        return !isTyped
+                || StringUtils.hasText(operation.getCacheManager())
+                || StringUtils.hasText(operation.getCacheResolver());
     }
 
     private CacheOperation copy(CacheOperation operation) {
@@ -155,9 +168,12 @@ final class ViewResolver implements CacheResolver, CacheOperationSource {
     }
 
     private CacheResolver resolverOf(CacheOperation operation) {
-        return StringUtils.hasText(operation.getCacheResolver())
-                ? qualifiedBeanOfType(beans, CacheResolver.class, operation.getCacheResolver())
-                : new SimpleCacheResolver(qualifiedBeanOfType(beans, CacheManager.class, operation.getCacheManager()));
+        if (StringUtils.hasText(operation.getCacheResolver())) {
+            return qualifiedBeanOfType(beans, CacheResolver.class, operation.getCacheResolver());
+        }
+        return StringUtils.hasText(operation.getCacheManager())
+                ? new SimpleCacheResolver(qualifiedBeanOfType(beans, CacheManager.class, operation.getCacheManager()))
+                : usual;
     }
 
     @Override
