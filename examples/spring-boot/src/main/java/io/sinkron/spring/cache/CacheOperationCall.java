@@ -46,24 +46,29 @@ record CacheOperationCall(
      *     can't read each other's lists, so an operation must keep its form from one release to the next
      */
     List<Cache> views(Collection<? extends Cache> caches, boolean isTyped) {
+        if (caches instanceof List<? extends Cache> list && list.size() == 1) {
+            return List.of(view(list.get(0), isTyped));
+        }
         List<Cache> views = new ArrayList<>(caches.size());
-        for (Cache found : caches) {
-            Cache cache = !(found instanceof SinkronCache)
-                            && found.getClass().getName().equals(ContextSupport.TRANSACTION_DECORATOR)
-                    ? ContextSupport.undecorated(found)
-                    : found;
-            if (cache instanceof SinkronCache own) {
-                views.add(own.viewFor(this, isTyped && found instanceof SinkronCache));
-            } else if (isProviderOfSpring(cache)) {
-                views.add(cache);
-            } else {
-                views.add(new LinkedCache(cache, this));
-            }
-            if (async != null && !isProviderOfSpring(cache)) {
-                async.call().use();
-            }
+        for (Cache cache : caches) {
+            views.add(view(cache, isTyped));
         }
         return views;
+    }
+
+    private Cache view(Cache found, boolean isTyped) {
+        Cache cache = !(found instanceof SinkronCache)
+                        && found.getClass().getName().equals(ContextSupport.TRANSACTION_DECORATOR)
+                ? ContextSupport.undecorated(found)
+                : found;
+        if (isProviderOfSpring(cache)) {
+            return cache;
+        } else if (async != null) {
+            async.call().use();
+        }
+        return cache instanceof SinkronCache own
+                ? own.viewFor(this, isTyped && found instanceof SinkronCache)
+                : new LinkedCache(cache, this);
     }
 
     /** Returns whether a cache is one such as Spring's for Caffeine or Redis, which decorates no other cache. */
