@@ -140,6 +140,26 @@ class CallbacksTest {
                 thread.get().getName());
     }
 
+    @Test
+    void theTasksOfATurnBeginAfterItAndDontWaitForEachOther() throws Exception {
+        SystemPlatform platform = new SystemPlatform("test");
+        Executor pool = platform.callbackPool("sinkron-n1");
+        CountDownLatch begun = new CountDownLatch(platform.callbackThreads());
+        platform.runTurn(() -> {
+            for (int i = 0; i < platform.callbackThreads(); i++) {
+                pool.execute(() -> {
+                    begun.countDown();
+                    awaitQuietly(begun);
+                });
+            }
+            CompletableFuture<Void> ofAnotherThread = new CompletableFuture<>();
+            new Thread(() -> pool.execute(() -> ofAnotherThread.complete(null))).start();
+            ofAnotherThread.orTimeout(10, TimeUnit.SECONDS).join();
+            assertEquals(platform.callbackThreads(), begun.getCount());
+        });
+        assertTrue(begun.await(10, TimeUnit.SECONDS), () -> begun.getCount() + " tasks wait behind blocked ones");
+    }
+
     private static void awaitQuietly(CountDownLatch latch) {
         try {
             latch.await();
