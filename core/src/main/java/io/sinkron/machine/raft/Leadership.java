@@ -90,6 +90,11 @@ final class Leadership {
         return replication.lowestNeeded();
     }
 
+    /** See {@link Batching#limit}. */
+    long batchLimit() {
+        return replication.batchLimit();
+    }
+
     /** Returns the next leader while a transfer is under way. */
     Optional<NodeId> successor() {
         return successor;

@@ -97,11 +97,11 @@ class PersistenceTest {
         WriteStream stream = new WriteStream(log, HardState.INITIAL, 0);
         entries(1, 1, 1, 1).forEach(log::append);
         assertEquals(1, stream.sequenceOf(3));
-        assertEquals(1, stream.take().orElseThrow().sequence());
+        assertEquals(1, stream.take(Long.MAX_VALUE).orElseThrow().sequence());
         stream.truncating(2);
         log.truncateFrom(2);
         log.append(entry(2, 2));
-        assertEquals(2, stream.take().orElseThrow().sequence());
+        assertEquals(2, stream.take(Long.MAX_VALUE).orElseThrow().sequence());
         assertEquals(2, stream.sequenceOf(2));
         assertEquals(1, stream.sequenceOf(1));
         stream.persisted(1);

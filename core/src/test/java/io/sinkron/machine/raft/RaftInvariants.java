@@ -144,7 +144,12 @@ final class RaftInvariants {
         require(raft.snapshotIndex() <= raft.appliedIndex(), "R10: snapshot ahead of applied");
         require(raft.appliedIndex() <= raft.commitIndex(), "R6: applied ahead of commit");
         require(raft.commitIndex() <= raft.lastIndex(), "R6: commit ahead of the log");
-        require(raft.lastIndex() == node.written.lastIndex(), "the log isn't what was written");
+        long unwritten = raft.lastIndex() - node.written.lastIndex();
+        boolean isBatch = raft.role() == Role.LEADER
+                && unwritten > 0
+                && unwritten < Batching.FULL_ENTRIES
+                && raft.commitIndex() < node.written.lastIndex();
+        require(unwritten == 0 || isBatch, "the log isn't what was written");
         if (raft.role() == Role.LEADER) {
             leads(node, raft.commitIndex() > before.commit());
         } else {

@@ -384,7 +384,11 @@ final class RaftScenario {
 
     /** Advances the time without running timers. */
     RaftScenario pass(long millis) {
-        now += TimeUnit.MILLISECONDS.toNanos(millis);
+        return passNanos(TimeUnit.MILLISECONDS.toNanos(millis));
+    }
+
+    RaftScenario passNanos(long nanos) {
+        now += nanos;
         return this;
     }
 

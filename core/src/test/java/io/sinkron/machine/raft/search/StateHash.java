@@ -29,6 +29,7 @@ import java.util.Set;
  *       memory);
  *   <li>times: see {@link Machine}, none of them decides anything before an event that lets time pass, and such an
  *       event ends all waits of its kind; what remains of them are the yes-or-no answers below;
+ *   <li>the leader's batching, which decides nothing here: a commit takes either no time or far too long;
  *   <li>numbers of writes: only compared with each other, so they count from the last durable one;
  *   <li>what only counts when a group is founded: no search begins with empty disks everywhere, so nobody is ever
  *       without a log among its voters;
@@ -49,6 +50,7 @@ final class StateHash {
             "WriteStream.persistedAt",
             "OutstandingWrite.since",
             "Replication.leaderSince",
+            "Replication.batching",
             "Replication.heartbeatDeadline",
             "LeanEntries.lingerDeadline",
             "Leadership.slowSince",
