@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -118,6 +119,18 @@ class ClientCommandsTest {
         JsonNode sent = nodes.node(0).call("GET", "/queues/bytes/messages").body();
         assertEquals("\uFEFFa\r", sent.at("/messages/0/body").asText());
         assertEquals("/w==", sent.at("/messages/1/body_base64").asText());
+    }
+
+    @Test
+    void longLinesAreSentInOrderInRequestsThatFit() {
+        // In JSON, each of these characters takes six bytes.
+        List<String> lines = IntStream.range(0, 12)
+                .mapToObj(i -> i + "\u0001".repeat(i % 3 * 35_000))
+                .toList();
+        assertEquals(0, send(String.join("\n", lines).getBytes(StandardCharsets.UTF_8), "queue", "send", "long", "-"));
+        assertEquals(12, out.lines().distinct().count());
+        assertEquals(0, run("queue", "receive", "long", "--max", "20", "--ack"));
+        assertEquals(lines, out.lines().toList());
     }
 
     @Test
