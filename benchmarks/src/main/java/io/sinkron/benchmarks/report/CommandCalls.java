@@ -54,7 +54,8 @@ final class CommandCalls {
     static Workload receive(Deployment deployment, int bytes) {
         MessageQueue<byte[]> queue = deployment.newQueue();
         return Workload.blocking(number -> {
-                    Process command = start(deployment, "receive", queue.name(), "--json", "--ack", "--max=" + RECEIVED);
+                    Process command =
+                            start(deployment, "receive", queue.name(), "--json", "--ack", "--max=" + RECEIVED);
                     try (BufferedReader lines = command.inputReader(StandardCharsets.UTF_8)) {
                         if (lines.lines().count() != RECEIVED || command.waitFor() != 0) {
                             throw new IOException("the command did not receive " + RECEIVED + " messages");

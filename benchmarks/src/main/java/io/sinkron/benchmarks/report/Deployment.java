@@ -60,7 +60,10 @@ public final class Deployment {
             transport = () -> NettyTransport.create(
                     new TlsOptions(files.resolve("client.crt"), files.resolve("client.key"), files.resolve("ca.crt")));
         }
-        servers = new Servers(Servers.compared(), port -> port, options);
+        List<String> program = new ArrayList<>(Servers.compared());
+        // Large values would otherwise spend the first minutes on the page faults of a fresh heap.
+        program.add(1, "-XX:+AlwaysPreTouch");
+        servers = new Servers(program, port -> port, options);
         client = connect(transport);
         client.cluster().transferLeadership(Servers.id(LEADER));
     }

@@ -50,7 +50,8 @@ final class InterfaceContests {
                         BOTH,
                         new Rival("@QueueListener", Work.SPRING_LISTEN, HALF),
                         new Rival("Redis as the store", Work.REDIS_SUBSCRIBE, HALF),
-                        new Rival("through the outbox", Work.SPRING_OUTBOX, NONE)),
+                        new Rival("through the outbox", Work.SPRING_OUTBOX, NONE),
+                        new Rival("through the outbox, in bulk", Work.SPRING_OUTBOX_BULK, NONE)),
                 interfaces("Lock and unlock", Work.LOCK, SMALL, new Rival("@WithLock", Work.SPRING_LOCK, HALF)),
                 interfaces("A cache hit", Work.HIT, BOTH, new Rival("HTTP", Work.HTTP_HIT, NONE)),
                 interfaces(

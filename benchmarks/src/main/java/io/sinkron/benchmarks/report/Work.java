@@ -27,6 +27,7 @@ enum Work {
     REDIS_SUBSCRIBE(REDIS, JavaCalls::subscribe),
     SPRING_LISTEN(PLAIN, spring("listen")),
     SPRING_OUTBOX(PLAIN, spring("relay")),
+    SPRING_OUTBOX_BULK(PLAIN, spring("relayInBulk")),
     HIT(PLAIN, JavaCalls::hit),
     HTTP_HIT(PLAIN, HttpCalls::hit),
     PUT(PLAIN, JavaCalls::put),

@@ -94,8 +94,8 @@ public final class Workload implements Contender {
         return preparing(bytes, fill).closing(() -> deployment.client().queues().purge(queue.name()));
     }
 
-    /** Makes each operation a round of its own that handles this many messages. */
-    Workload inBulk(int count) {
+    /** Says that each operation handles this many messages, and needs a preparation of its own if there is one. */
+    public Workload inBulk(int count) {
         round = count;
         messages = count;
         return this;

@@ -15,8 +15,13 @@ import io.sinkron.spring.QueueListener;
 import io.sinkron.spring.QueueSender;
 import io.sinkron.spring.SinkronAutoConfiguration;
 import io.sinkron.spring.WithLock;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.LongStream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -73,17 +78,30 @@ public final class SpringCalls {
 
     /** Commits a message to the outbox, and waits until a {@link QueueListener} has it. */
     public static Workload relay(Deployment deployment, int bytes) {
+        return relay(deployment, bytes, 1);
+    }
+
+    /** As {@link #relay}, with so many messages in each transaction that 64 callers keep the relay from pausing. */
+    public static Workload relayInBulk(Deployment deployment, int bytes) {
+        return relay(deployment, bytes, bytes < 1_000 ? 100 : 5);
+    }
+
+    private static Workload relay(Deployment deployment, int bytes, int messages) {
         Shop shop = application(deployment).getBean(Shop.class);
         OutboxSender outbox = application(deployment).getBean(OutboxSender.class);
         String queue = listenersQueue(deployment);
         byte[] content = Workload.value(bytes);
-        return Workload.blocking(number -> HANDOVERS
-                .send(number, content, value -> {
-                    shop.commit(() -> outbox.send(queue, value));
-                    return Contender.DONE;
+        Function<byte[], CompletionStage<?>> add = value -> {
+            outbox.send(queue, value);
+            return Contender.DONE;
+        };
+        return Workload.blocking(number -> {
+                    List<CompletionStage<?>> handled = new ArrayList<>();
+                    shop.commit(() -> LongStream.range(number * messages, (number + 1) * messages)
+                            .forEach(each -> handled.add(HANDOVERS.send(each, content, add))));
+                    handled.forEach(stage -> stage.toCompletableFuture().join());
                 })
-                .toCompletableFuture()
-                .join());
+                .inBulk(messages);
     }
 
     private static String listenersQueue(Deployment deployment) {
