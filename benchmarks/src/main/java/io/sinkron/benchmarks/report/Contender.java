@@ -21,7 +21,7 @@ public interface Contender extends AutoCloseable {
     int ROUND = 4_096;
 
     /**
-     * Prepares the next {@link #round} of operations while the clock is stopped, for work that uses something up, such as
+     * Prepares the next {@linkplain #roundSize round} of operations while the clock is stopped, for work that uses something up, such as
      * copies to invalidate.
      *
      * @param first the number of the next operation
@@ -32,7 +32,7 @@ public interface Contender extends AutoCloseable {
     }
 
     /** Returns the number of operations after which {@link #prepare} is called again. */
-    default int round() {
+    default int roundSize() {
         return ROUND;
     }
 

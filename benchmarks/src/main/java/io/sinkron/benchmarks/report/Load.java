@@ -76,7 +76,7 @@ final class Load {
         do {
             long first = numbers.get();
             boolean isRound = contender.prepare(first);
-            endNumber = isRound ? first + contender.round() : Long.MAX_VALUE;
+            endNumber = isRound ? first + contender.roundSize() : Long.MAX_VALUE;
             long begin = System.nanoTime();
             endNanos = begin + length - spent;
             if (rate > 0) {

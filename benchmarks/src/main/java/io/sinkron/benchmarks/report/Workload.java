@@ -114,7 +114,7 @@ public final class Workload implements Contender {
     }
 
     @Override
-    public int round() {
+    public int roundSize() {
         return round / messages;
     }
 
