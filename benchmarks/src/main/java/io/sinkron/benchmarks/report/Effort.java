@@ -12,7 +12,7 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record Effort(long windowMillis, long warmUpMillis, long patienceMillis, long totalMillis) {
-    static final Effort SHORT = new Effort(400, 60_000, 90_000, 1_860_000);
+    static final Effort SHORT = new Effort(400, 60_000, 90_000, 3_260_000);
     static final Effort LONG = new Effort(1_000, 60_000, 600_000, 86_400_000);
 
     /** The number of windows of which a figure is the median. Those of one system differ twofold on a shared machine. */

@@ -34,9 +34,9 @@ record Entry(String name, String promise, String type, int size, Jvm jvm, List<P
         return new Entry(name, promise, type.getName(), 0, new Jvm("Sinkron", 2), closed(inFlight));
     }
 
-    /** Returns an entry in the JVM that has the {@link Deployment}s. */
-    static Entry of(String name, Work work, int bytes, int... inFlight) {
-        return new Entry(name, "", Work.PREFIX + work, bytes, new Jvm("Sinkron's interfaces", 2), closed(inFlight));
+    /** Returns an entry that shares its JVM, and so its {@link Deployment}s, with the others of its part. */
+    static Entry of(String part, String name, Work work, int bytes, int... inFlight) {
+        return new Entry(name, "", Work.PREFIX + work, bytes, new Jvm("Sinkron, " + part, 2), closed(inFlight));
     }
 
     /** Returns an entry in the JVM of the system that is the first word of its name. */

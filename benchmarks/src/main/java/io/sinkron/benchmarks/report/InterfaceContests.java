@@ -20,7 +20,7 @@ final class InterfaceContests {
     private static final double NONE = 0;
 
     /** The short report's time for an entry: its windows, their preparation and the warm-up. */
-    private static final int ENTRY_SECONDS = 15;
+    private static final int ENTRY_SECONDS = 25;
 
     /** @param mark the least ratio to the plain Java client's rate */
     private record Rival(String name, Work work, double mark) {}
@@ -75,6 +75,7 @@ final class InterfaceContests {
         return contest("interfaces", title, plain, sizes, CALLERS, rivals);
     }
 
+    /** This part has plain servers of its own, so that those with TLS are compared with equally warm ones. */
     private static Contest tls(String title, Work plain, int[] sizes, Work secured) {
         return contest("tls", title, plain, sizes, new int[] {TLS_THREADS}, new Rival("TLS", secured, 0.85));
     }
@@ -84,7 +85,7 @@ final class InterfaceContests {
         List<Goal> goals = new ArrayList<>();
         for (int bytes : sizes) {
             String size = sizes.length > 1 ? String.format(Locale.ROOT, ", %,d bytes", bytes) : "";
-            Entry java = Entry.of("Java" + size, plain, bytes, callers);
+            Entry java = Entry.of(part, "Java" + size, plain, bytes, callers);
             entries.add(java);
             for (Rival rival : rivals) {
                 // A counter has one size, and a command is one caller.
@@ -92,7 +93,7 @@ final class InterfaceContests {
                     continue;
                 }
                 int[] loads = rival.work() == Work.COMMAND_RECEIVE ? new int[] {1} : callers;
-                Entry entry = Entry.of(rival.name() + size, rival.work(), bytes, loads);
+                Entry entry = Entry.of(part, rival.name() + size, rival.work(), bytes, loads);
                 entries.add(entry);
                 for (Pace pace : entry.paces()) {
                     String what = title + ": " + entry.name() + ", " + pace.text();

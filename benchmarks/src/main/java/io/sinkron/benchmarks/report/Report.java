@@ -23,7 +23,7 @@ import java.util.regex.Pattern;
 
 /**
  * Measures server processes, runs the contests, and writes a page to {@code benchmarks/target/report}. {@code --short}
- * has all marks but those of {@code overload} and {@code scale}, and takes about 30 minutes; {@code docs/benchmarks.md} quotes from such
+ * has all marks but those of {@code overload} and {@code scale}, and takes about 55 minutes; {@code docs/benchmarks.md} quotes from such
  * a run.
  *
  * <pre>
