@@ -17,6 +17,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -101,6 +103,27 @@ class ExcludedFieldsTest {
             @JsonInclude(content = JsonInclude.Include.NON_NULL)
             Map<String, @Nullable String> values) {}
 
+    record Notes(
+            @JsonInclude(content = JsonInclude.Include.NON_EMPTY)
+            Map<String, String> values) {}
+
+    record Price(BigDecimal amount) {
+        @Override
+        public BigDecimal amount() {
+            return amount.setScale(2, RoundingMode.UNNECESSARY);
+        }
+    }
+
+    static class Legacy {
+        public String name = "ann";
+        private @Nullable String session;
+
+        @java.beans.Transient
+        public @Nullable String getSession() {
+            return session;
+        }
+    }
+
     static class Name {
         public String text = "ann";
         boolean isLocked;
@@ -155,7 +178,11 @@ class ExcludedFieldsTest {
         return name;
     }
 
-    private static Stream<Object> correctValues() {
+    private static Stream<Object> correctValues(int jackson) {
+        Legacy legacy = new Legacy();
+        legacy.session = "17";
+        Map<String, Object> order = Map.of("id", 7L, "price", new BigDecimal("1.25"));
+        Object tree = jackson == 3 ? new JsonMapper().valueToTree(order) : new ObjectMapper().valueToTree(order);
         MixedIn mixedIn = new MixedIn();
         mixedIn.sessionId = "17";
         Renamed renamed = new Renamed();
@@ -175,6 +202,10 @@ class ExcludedFieldsTest {
                 new Team(loggedIn(new User())),
                 new Vault("ann", new Secret("17")),
                 new Settings(unset),
+                new Notes(Map.of("todo", "", "done", "tea")),
+                new Price(BigDecimal.TEN),
+                legacy,
+                tree,
                 used(),
                 List.of(used()));
     }
@@ -185,7 +216,7 @@ class ExcludedFieldsTest {
         try (var app = Apps.start(LostFieldsTest.Caching.class, mapper(jackson))) {
             Cache cache = Objects.requireNonNull(app.getBean(CacheManager.class).getCache("values"));
             try (Logs logs = new Logs()) {
-                assertAll(correctValues().map(value -> () -> {
+                assertAll(correctValues(jackson).map(value -> () -> {
                     cache.put(value.getClass().getName(), value);
                     assertNotNull(cache.get(value.getClass().getName()));
                 }));

@@ -66,6 +66,8 @@ final class ExcludedFields {
                 .forEach(found -> names.add(String.valueOf(AnnotationUtils.getValue(found))));
         return field.getName().contains("$")
                 || has(own, Set.of("JsonIgnore", "JsonBackReference", "JacksonInject"))
+                || own.stream()
+                        .anyMatch(found -> found.annotationType().getName().equals("java.beans.Transient"))
                 || has(ofClass, OWN_FORM)
                 || has(annotations(members(type)), Set.of("JsonValue"))
                 || has(annotations(sources(field.getType())), Set.of("JsonIgnoreType"))

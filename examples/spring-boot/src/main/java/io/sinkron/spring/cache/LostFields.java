@@ -3,6 +3,7 @@ package io.sinkron.spring.cache;
 import io.sinkron.Codec;
 import java.lang.reflect.Field;
 import java.lang.reflect.Type;
+import java.math.BigDecimal;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -65,7 +66,7 @@ final class LostFields {
     }
 
     private void add(@Nullable Object value, @Nullable Object copy, @Nullable Field holder) {
-        if (value != null && (isSimple(value) ? !value.equals(copy) : seen.add(value))) {
+        if (value != null && (isSimple(value) ? !isSame(value, copy) : seen.add(value))) {
             open.add(new Part(value, copy, holder));
         }
     }
@@ -94,6 +95,8 @@ final class LostFields {
         if (copy == null || copy.getClass() == Object.class || !copy.getClass().isInstance(value)) {
             Codec<Object> codec = codecs.apply(value.getClass());
             copy = holder == null || !excluded.isCustomized(holder) ? codec.decode(codec.encode(value)) : null;
+            // JSON may choose another class, such as Jackson's node for a smaller number, whose fields say nothing.
+            copy = value.getClass().isInstance(copy) ? copy : null;
         }
         return copy == null ? Optional.empty() : compareFields(value, copy, holder);
     }
@@ -126,8 +129,7 @@ final class LostFields {
                 }
                 copied = computed;
             }
-            Collection<?> elements = elements(content);
-            if (copied == null && !"".equals(content) && (elements == null || !elements.isEmpty())) {
+            if (copied == null && !isEmpty(content)) {
                 return Optional.of(field);
             }
             add(content, copied, field);
@@ -152,9 +154,21 @@ final class LostFields {
         return results;
     }
 
-    /** Counts the elements that aren't null, because a mapper may omit the others. */
+    /** Counts the elements that have content, because a mapper may omit the others. */
     private static long count(Collection<?> elements) {
-        return elements.stream().filter(Objects::nonNull).count();
+        return elements.stream().filter(element -> !isEmpty(element)).count();
+    }
+
+    private static boolean isEmpty(@Nullable Object value) {
+        Collection<?> elements = elements(value);
+        return value == null || "".equals(value) || (elements != null && elements.isEmpty());
+    }
+
+    private static boolean isSame(Object value, @Nullable Object copy) {
+        if (value instanceof BigDecimal number && copy instanceof BigDecimal copied) {
+            return number.compareTo(copied) == 0;
+        }
+        return value.equals(copy);
     }
 
     private static boolean isSimple(Object value) {
