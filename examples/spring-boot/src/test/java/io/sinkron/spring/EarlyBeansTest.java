@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.aop.MethodBeforeAdvice;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.support.NameMatchMethodPointcutAdvisor;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -20,6 +21,7 @@ import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.cache.annotation.CachingConfigurer;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.core.Ordered;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 
@@ -132,6 +134,30 @@ class EarlyBeansTest {
     @Test
     void aWrongEarlyListenerFailsTheStart() {
         Apps.refused(List.of(Wrong.class, NeedsAlerts.class), "withoutValue");
+    }
+
+    /** The proxy creator that Spring uses without AspectJ ignores this advisor. */
+    static class OwnAdvisor extends NameMatchMethodPointcutAdvisor {
+        private static final long serialVersionUID = 1;
+
+        OwnAdvisor(StringBuilder audit) {}
+    }
+
+    static class Auditing implements BeanPostProcessor {
+        @Override
+        public Object postProcessAfterInitialization(Object bean, String name) {
+            return bean instanceof StringBuilder audit ? audit.append("processed") : bean;
+        }
+    }
+
+    @Test
+    void anAdvisorThatSpringIgnoresIsNotCreatedEarly() {
+        try (var context = new AnnotationConfigApplicationContext()) {
+            context.register(SinkronAutoConfiguration.class, OwnAdvisor.class, Auditing.class);
+            context.registerBean(StringBuilder.class, () -> new StringBuilder());
+            context.refresh();
+            assertEquals("processed", context.getBean(StringBuilder.class).toString());
+        }
     }
 
     @Test
