@@ -108,6 +108,12 @@ class ReactiveCacheTest {
             return Mono.empty();
         }
 
+        @CacheEvict(key = "#p0", beforeInvocation = true)
+        @Cacheable(key = "#p0")
+        public Mono<String> refresh(String key, String stored) {
+            return Mono.just(stored);
+        }
+
         @CacheEvict(allEntries = true)
         public Mono<Void> clear() {
             return Mono.empty();
@@ -166,6 +172,18 @@ class ReactiveCacheTest {
     void forgetEarlierTests() {
         TRANSACTIONS.ending = Mono.empty();
         cache("prices").clear();
+    }
+
+    @Test
+    void withoutReactiveTransactionsAnEarlyEvictionIsNotRepeatedOverTheLoad() throws Exception {
+        try (var app = Apps.start(cluster.node("n1"), CachesWithinTransactions.class, Prices.class)) {
+            Prices prices = app.getBean(Prices.class);
+            Mono<String> refreshed = prices.refresh("k", "new");
+            // The read, which doesn't wait for a subscriber here, leaves its placeholder meanwhile.
+            Thread.sleep(200);
+            assertEquals("new", refreshed.block());
+            assertEquals("new", prices.peek("k").block());
+        }
     }
 
     private static Cache cache(String name) {

@@ -2,11 +2,13 @@ package io.sinkron.spring;
 
 import static io.sinkron.spring.TwoInstances.hit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Sinkron;
+import io.sinkron.cache.CoherentCache;
 import io.sinkron.spring.CacheRoute.Shop;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +26,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.cache.Cache;
@@ -38,6 +42,7 @@ import org.springframework.cache.interceptor.CacheInterceptor;
 import org.springframework.cache.interceptor.CacheOperation;
 import org.springframework.cache.interceptor.CacheResolver;
 import org.springframework.cache.interceptor.LoggingCacheErrorHandler;
+import org.springframework.cache.transaction.TransactionAwareCacheManagerProxy;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
@@ -312,6 +317,51 @@ class UnusualRoutesTest {
             });
             assertNull(cache(app, "prices").get("undone"));
             assertEquals(1, cache(app, "prices").get("kept", Long.class));
+        }
+    }
+
+    private static long expiry(ConfigurableApplicationContext app, String key) {
+        @SuppressWarnings("unchecked")
+        var entries = (CoherentCache<String, ?>) cache(app, "prices").getNativeCache();
+        return entries.getEntry('"' + key + '"').orElseThrow().expiresAtMillis();
+    }
+
+    @Test
+    void aDecoratorThatHoldsBackAPutMayAskForTheName() {
+        MethodInterceptor naming = call -> {
+            assertEquals("prices", ((Cache) call.getThis()).getName().replaceAll(".*:", ""));
+            return call.proceed();
+        };
+        Object route =
+                CacheRoute.replaced(real -> CacheRoute.decorated(new TransactionAwareCacheManagerProxy(real), naming));
+        try (var app = CacheRoute.DEFAULT.start(node, namespace, route)) {
+            Shop shop = app.getBean(Shop.class);
+            TransactionTemplate transaction = new TransactionTemplate(new FakeTransactions());
+            transaction.executeWithoutResult(status -> shop.price("loaded", () -> 1L));
+            assertEquals(1, shop.price("loaded", hit()));
+            assertNotEquals(0, expiry(app, "loaded"), "a load expires, unlike a direct put");
+            transaction.executeWithoutResult(status -> shop.price("k", () -> {
+                Apps.inThread(() -> cache(app, "prices").evictIfPresent("k")).join();
+                return 1L;
+            }));
+            assertEquals(2, shop.price("k", () -> 2L));
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"TRANSACTION_PROXY", "PROXY_UNDER_DECORATOR"})
+    void aRollbackBehindTheTransactionProxyLeavesTheOnlyCopyOfAValue(CacheRoute route) {
+        try (var app = route.start(node, namespace, "sinkron.caches.prices.keep-loaded=true")) {
+            Shop shop = app.getBean(Shop.class);
+            shop.save("put", 1L);
+            shop.save("evicted", 1L);
+            new TransactionTemplate(new FakeTransactions()).executeWithoutResult(status -> {
+                shop.save("put", 2L);
+                shop.evict("evicted");
+                status.setRollbackOnly();
+            });
+            assertEquals(1, shop.price("put", hit()));
+            assertEquals(1, shop.price("evicted", hit()));
         }
     }
 
