@@ -134,6 +134,15 @@ class ClientCommandsTest {
     }
 
     @Test
+    void aBatchOfLinesFitsIntoASmallQueue() {
+        assertEquals(0, run("queue", "configure", "small", "--max-bytes", "262144"));
+        byte[] lines = ("x".repeat(5_000) + "\n").repeat(60).getBytes(StandardCharsets.UTF_8);
+        assertEquals(1, send(lines, "queue", "send", "small", "-"));
+        assertTrue(out.lines().count() >= 30 && err.contains("is full"), err);
+        nodes.library().queues().drop("small");
+    }
+
+    @Test
     void addressesAndTimesAreTakenAsPeopleTypeThem() {
         String address = "127.0.0.1:" + nodes.httpPort(0);
         Map<String, String> environment =
