@@ -13,15 +13,15 @@ final class Batching {
     /** A commit that takes less than this is quick. */
     static final long QUICK_NANOS = 1_000_000;
 
-    /** Entries wait until so many commits in a row were slow, because busy processors make most commits slow. */
-    static final int SLOW_COMMITS = 256;
+    /** Entries wait until slow commits have taken this long in a row, because busy processors make most commits slow. */
+    static final long SLOW_NANOS = 250_000_000;
 
     /** Entries don't wait for a batch that is older than this. No timer is needed, since heartbeats check it too. */
     static final long OVERDUE_NANOS = 5_000_000;
 
     /**
-     * The leader is busy for {@link #OVERDUE_NANOS} after it had so many uncommitted entries. A contended lock has
-     * fewer, and its commands must not delay each other.
+     * The leader is busy for {@link #OVERDUE_NANOS} after it had so many uncommitted entries. A contended lock alone
+     * has fewer, and its commands must not delay each other.
      */
     static final int BUSY_ENTRIES = 4;
 
@@ -35,7 +35,7 @@ final class Batching {
     private long releasedAt;
     private long busyUntil;
     private boolean isWaiting;
-    private int slowCommits = SLOW_COMMITS;
+    private long slowNanos = SLOW_NANOS;
 
     /** The entry whose commit is being timed; 0 for none. */
     private long timed;
@@ -57,14 +57,14 @@ final class Batching {
         if (timed != 0 && timed <= state.commitIndex()) {
             // A clock that hasn't advanced says nothing about the network.
             long nanos = state.now() - timedAt;
-            slowCommits = nanos > 0 && nanos < QUICK_NANOS ? 0 : Math.min(SLOW_COMMITS, slowCommits + 1);
+            slowNanos = nanos > 0 && nanos < QUICK_NANOS ? 0 : Math.min(SLOW_NANOS, slowNanos + nanos);
             timed = 0;
         }
         long last = state.log().lastIndex();
         if (last - state.commitIndex() >= BUSY_ENTRIES) {
             busyUntil = state.now() + OVERDUE_NANOS;
         }
-        isWaiting = slowCommits < SLOW_COMMITS
+        isWaiting = slowNanos < SLOW_NANOS
                 && state.now() - busyUntil < 0
                 && released > state.commitIndex()
                 && state.now() - releasedAt < OVERDUE_NANOS

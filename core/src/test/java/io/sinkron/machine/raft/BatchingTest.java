@@ -63,8 +63,8 @@ class BatchingTest {
     @Test
     void theWaitingEndsWhenCommitsHaveBecomeSlow() {
         commitIn(QUICK);
-        for (int i = 0; i < Batching.SLOW_COMMITS; i++) {
-            commitIn(SLOW);
+        for (long spent = 0; spent < Batching.SLOW_NANOS; spent += 20 * SLOW) {
+            commitIn(20 * SLOW);
         }
         propose(2 * Batching.BUSY_ENTRIES);
         assertEquals(0, waiting());
