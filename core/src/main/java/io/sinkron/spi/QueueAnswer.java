@@ -488,13 +488,13 @@ public sealed interface QueueAnswer extends Answer {
                         + ": send fewer or smaller messages per call, or raise the bound";
             } else if (maxBytes > 0) {
                 return "The queue is full: these messages would exceed its maxBytes of " + maxBytes
-                        + ". Retry when the consumers have caught up, or raise maxBytes";
+                        + ". Retry when the consumers have caught up, raise maxBytes, or remove its dead letters";
             }
             return maxLength == 0
                     ? "Redis, or the other store of the queues, is full (out of memory): consume or purge messages,"
                             + " shorten deduplication windows, or raise maxmemory"
                     : "The queue is full (maxLength " + maxLength
-                            + "). Retry when the consumers have caught up, or raise maxLength";
+                            + "). Retry when the consumers have caught up, raise maxLength, or remove its dead letters";
         }
 
         @Override

@@ -37,7 +37,8 @@ class FailureMessagesTest {
             mails.send("first");
             QueueFullException full = assertThrows(QueueFullException.class, () -> mails.send("second"));
             assertEquals(
-                    "Queue 'mails$1' is full (maxLength 1). Retry when the consumers have caught up, or raise maxLength",
+                    "Queue 'mails$1' is full (maxLength 1). Retry when the consumers have caught up, raise maxLength, or"
+                            + " remove its dead letters",
                     full.getMessage());
             assertEquals(new QueueAnswer.QueueFull(1), full.refusal());
 
