@@ -100,7 +100,9 @@ final class JavaCalls {
         CoherentCache<Long, byte[]> cache = deployment.client().cache("hit-" + bytes, Codec.longs(), Codec.bytes());
         byte[] value = Workload.value(bytes);
         Contender.forEach(KEYS, key -> cache.putAsync(key, value, PutOptions.DEFAULT, PATIENT));
-        return Workload.blocking(number -> cache.getEntry(number % KEYS).orElseThrow())
+        return Workload.blocking(number -> {
+                    var unused = cache.getEntry(number % KEYS).orElseThrow();
+                })
                 .closing(cache::destroy);
     }
 
