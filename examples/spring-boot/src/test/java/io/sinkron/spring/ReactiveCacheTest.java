@@ -171,12 +171,16 @@ class ReactiveCacheTest {
     @BeforeEach
     void forgetEarlierTests() {
         TRANSACTIONS.ending = Mono.empty();
-        cache("prices").clear();
+        // The client makes these changes itself. If it heard of the member's only after a test's transaction had begun,
+        // it would have to suspect a conflict, and drop that transaction's put.
+        Cache prices = client.getBean(CacheManager.class).getCache("prices");
+        prices.evict("tea");
+        prices.clear();
     }
 
     @Test
     void withoutReactiveTransactionsAnEarlyEvictionIsNotRepeatedOverTheLoad() throws Exception {
-        try (var app = Apps.start(cluster.node("n1"), CachesWithinTransactions.class, Prices.class)) {
+        try (var app = Apps.start(CachesWithinTransactions.class, Prices.class)) {
             Prices prices = app.getBean(Prices.class);
             Mono<String> refreshed = prices.refresh("k", "new");
             // The read, which doesn't wait for a subscriber here, leaves its placeholder meanwhile.
