@@ -13,10 +13,16 @@ final class Batching {
     /** A commit that takes less than this is quick. */
     static final long QUICK_NANOS = 1_000_000;
 
-    /** Entries wait until slow commits have taken this long in a row, because busy processors make most commits slow. */
+    /**
+     * Batching is switched off once the slow commits since the last quick one add up to this time. A single slow commit
+     * isn't enough, because busy processors make most commits slow even on a fast network.
+     */
     static final long SLOW_NANOS = 250_000_000;
 
-    /** Entries don't wait for a batch that is older than this. No timer is needed, since heartbeats check it too. */
+    /**
+     * New entries stop waiting if the previous batch is still uncommitted after this time. There is no timer for it, so
+     * they leave with the next proposal, answer or heartbeat.
+     */
     static final long OVERDUE_NANOS = 5_000_000;
 
     /**
@@ -25,13 +31,16 @@ final class Batching {
      */
     static final int BUSY_ENTRIES = 4;
 
-    /** A batch of this size gains little from further entries. */
+    /** A batch with this many entries, or {@link #FULL_BYTES}, leaves at once, because more would gain little. */
     static final int FULL_ENTRIES = 32;
 
     static final int FULL_BYTES = 64 << 10;
 
     private final RaftState state;
+
+    /** The index of the last entry that may be sent and written. */
     private long released;
+
     private long releasedAt;
     private long busyUntil;
     private boolean isWaiting;
