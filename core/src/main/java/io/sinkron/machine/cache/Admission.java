@@ -89,6 +89,9 @@ final class Admission {
         /** The part of {@link #savedBytes} that was saved before the current survey began. */
         long surveyedBytes;
 
+        /** Whether a wait has ended without progress, and no survey has found room since. */
+        boolean isStuck;
+
         long stalledAt;
         Timers.@Nullable Timer<Runnable> timer;
     }
@@ -129,6 +132,7 @@ final class Admission {
 
     private void surveyed(Account account, long roomBytes) {
         account.roomBytes = roomBytes;
+        account.isStuck &= roomBytes <= 0;
         account.savedBytes -= account.surveyedBytes;
         account.openBytes -= account.surveyedBytes;
         account.surveyedBytes = 0;
@@ -203,7 +207,9 @@ final class Admission {
         if (isLoad && targetBytes > 0 && !hasRoom(loads, bytes(loads, call)) && !keeps(request)) {
             return loads;
         }
-        return call.run == null ? boundOf(request.key()) : null;
+        Account bound = call.run == null ? boundOf(request.key()) : null;
+        // Entries that a writer holds can't be evicted for seconds. The account of loaded values still limits loads.
+        return bound != null && bound.isStuck && isLoad && !keeps(request) ? null : bound;
     }
 
     private @Nullable Account boundOf(Bytes key) {
@@ -396,7 +402,7 @@ final class Admission {
                 break;
             }
             hasProgressed |= fits;
-
+            account.isStuck |= !fits && isStalled;
             account.waiting.remove(call);
             call.isAdmitted = true;
             admitted.accept(call);

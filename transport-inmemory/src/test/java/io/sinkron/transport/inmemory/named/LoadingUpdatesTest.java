@@ -300,6 +300,34 @@ class LoadingUpdatesTest {
     }
 
     @ParameterizedTest
+    @ValueSource(ints = {MEMBER, CLIENT})
+    void loadsDoNotWaitForRoomThatWrittenValuesOccupy(int node) {
+        Codec<Long> padded = Codec.of(
+                "padded",
+                value -> ByteBuffer.allocate(2_000).putLong(value).array(),
+                bytes -> ByteBuffer.wrap(bytes).getLong());
+        config = CacheConfig.builder("stock", Codec.utf8(), padded)
+                .loader(store)
+                .writer(store)
+                .maxStoredBytes(16_384)
+                .build();
+        for (String burst : List.of("first", "second")) {
+            Map<String, Long> values = new TreeMap<>();
+            IntStream.range(0, 50).forEach(i -> values.put(burst + i, 1L));
+            nodes.call(node, () -> cache(node).putAll(values));
+            nodes.pass(ofMillis(500));
+        }
+        Duration start = nodes.now();
+        for (int i = 0; i < 10; i++) {
+            String key = "row" + i;
+            store.seed(key, 100);
+            assertEquals(Optional.of(100L), nodes.call(node, () -> cache(node).get(key)));
+        }
+        SimulatedNodes.assertBetween(Duration.ZERO, ofSeconds(2), nodes.now().minus(start));
+        assertEquals(Optional.of(97L), nodes.call(node, () -> cache(node).merge("row0", -3L, Long::sum)));
+    }
+
+    @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aWriteWithAnUnknownOutcomeReachesTheDatabaseAfterTheOutage(boolean isRemoval) {
         nodes.call(CLIENT, () -> cache(CLIENT).put("k", 100L));
