@@ -61,7 +61,8 @@ record UpdateSteps<K, V>(
                     } else if (loads == 0) {
                         throw Refusals.exception(new Refusal.Unavailable(
                                 "the loaded value of the key " + key.label() + " doesn't stay in the cache until it is"
-                                        + " updated; free some space, or raise maxStoredBytes or timeToLive",
+                                        + " updated; if the cluster is full, free some space, and otherwise raise"
+                                        + " maxStoredBytes or timeToLive",
                                 1));
                     }
                     return reads.loadIfAbsent(call, key, bytes)
