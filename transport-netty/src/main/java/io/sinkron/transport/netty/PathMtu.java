@@ -24,6 +24,7 @@ final class PathMtu {
     private final LongSupplier nanos;
     private final Consumer<String> warning;
     private long answeredAtNanos;
+    private long resumedAtNanos;
     private long suspectedUntilNanos;
     private boolean isControlSmall;
 
@@ -40,7 +41,11 @@ final class PathMtu {
 
     /** Notes that the peer has answered on the control connection. */
     synchronized void controlAnswered() {
-        answeredAtNanos = nanos.getAsLong();
+        long now = nanos.getAsLong();
+        if (now - answeredAtNanos > idleNanos / 4 * 3) {
+            resumedAtNanos = now;
+        }
+        answeredAtNanos = now;
     }
 
     /** Notes that a connection, or its TLS handshake, is given up because it is silent. */
@@ -50,7 +55,7 @@ final class PathMtu {
             // The peer may just be down, but certificates need large packets too. This lane carries so little that its
             // attempts can take turns with both sizes.
             isControlSmall = !isControlSmall;
-        } else if (!isSuspected() && now - answeredAtNanos < idleNanos / 2) {
+        } else if (!isSuspected() && isControlSteady(now)) {
             suspectedUntilNanos = now + SUSPICION.toNanos();
             warning.accept("node " + peer + " answers heartbeats, but the " + lane + " connection to it is silent."
                     + " Check the network's MTU, because large packets may be dropped; heavy loss or congestion can look the same. "
@@ -62,6 +67,11 @@ final class PathMtu {
 
     synchronized boolean needsSmallSegments(Lane lane) {
         return canLimitSegments && (isSuspected() || (lane == Lane.CONTROL && isControlSmall));
+    }
+
+    /** After a freeze of all connections, the control connection may simply be the first one that answers again. */
+    private boolean isControlSteady(long now) {
+        return now - answeredAtNanos < idleNanos / 2 && now - resumedAtNanos >= idleNanos / 2;
     }
 
     private boolean isSuspected() {

@@ -25,12 +25,33 @@ class PathMtuTest {
         return Stream.of(Lane.values()).filter(path::needsSmallSegments).toList();
     }
 
+    /** Lets the control connection answer once a second, for as long as another one takes to stall. */
+    private void heartbeats(PathMtu path) {
+        for (int i = 0; i < 5; i++) {
+            nanos += Duration.ofSeconds(1).toNanos();
+            path.controlAnswered();
+        }
+    }
+
+    @Test
+    void theEndOfAFreezeOfAllConnectionsIsNotSuspected() {
+        PathMtu path = path(true);
+        heartbeats(path);
+        nanos += Duration.ofSeconds(5).toNanos();
+        path.controlAnswered();
+        path.stalled(Lane.DATA);
+        assertEquals(List.of(), small(path));
+        heartbeats(path);
+        path.stalled(Lane.DATA);
+        assertEquals(List.of(Lane.values()), small(path));
+    }
+
     @Test
     void aStallBesideAnsweredHeartbeatsMakesAllLanesSmallForSomeHours() {
         PathMtu path = path(true);
         for (int round = 1; round <= 2; round++) {
             assertEquals(List.of(), small(path));
-            path.controlAnswered();
+            heartbeats(path);
             path.stalled(Lane.DATA);
             nanos += PathMtu.SUSPICION.toNanos() - 1;
             path.controlAnswered();
@@ -47,7 +68,7 @@ class PathMtuTest {
     void aPeerThatIsSilentAltogetherIsNotSuspected() {
         PathMtu path = path(true);
         path.stalled(Lane.DATA);
-        path.controlAnswered();
+        heartbeats(path);
         nanos += Duration.ofSeconds(4).toNanos();
         path.stalled(Lane.DATA);
         assertEquals(List.of(), small(path));
@@ -61,7 +82,7 @@ class PathMtuTest {
     @Test
     void withoutEpollOnlyTheWarningRemains() {
         PathMtu path = path(false);
-        path.controlAnswered();
+        heartbeats(path);
         path.stalled(Lane.DATA);
         assertFalse(path.needsSmallSegments(Lane.DATA));
         assertTrue(warnings.get(0).matches("node n2 .*MTU.*doesn't use epoll"), warnings::toString);
