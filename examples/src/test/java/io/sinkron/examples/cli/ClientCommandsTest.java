@@ -4,10 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.sinkron.Codec;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Program;
 import io.sinkron.examples.testkit.Specification;
+import io.sinkron.queue.Message;
+import io.sinkron.queue.MessageQueue;
 import io.sinkron.text.TextFile;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
@@ -138,8 +141,25 @@ class ClientCommandsTest {
         assertEquals(0, run("queue", "configure", "small", "--max-bytes", "262144"));
         byte[] lines = ("x".repeat(5_000) + "\n").repeat(60).getBytes(StandardCharsets.UTF_8);
         assertEquals(1, send(lines, "queue", "send", "small", "-"));
-        assertTrue(out.lines().count() >= 30 && err.contains("is full"), err);
+        assertTrue(err.contains("is full"), err);
+        assertEquals(
+                out.lines().count(),
+                nodes.library().queue("small", Codec.utf8()).stats().ready());
+        assertEquals(1, run("queue", "send", "small", "x".repeat(5_000)), "every line that fits is stored");
         nodes.library().queues().drop("small");
+    }
+
+    @Test
+    void acknowledgedMessagesArePrintedInOrderWithAndWithoutGroups() {
+        MessageQueue<String> queue = nodes.library().queue("mixed", Codec.utf8());
+        List<String> bodies = IntStream.range(0, 60).mapToObj(String::valueOf).toList();
+        for (int i = 0; i < bodies.size(); i++) {
+            Message<String> message = Message.of(bodies.get(i));
+            queue.send(i % 6 < 3 ? message : message.group("group " + i / 6));
+        }
+        assertEquals(0, run("queue", "receive", "mixed", "--max", "100", "--ack"), err);
+        assertEquals(bodies, out.lines().toList());
+        assertEquals(bodies.size(), queue.stats().acked());
     }
 
     @Test
