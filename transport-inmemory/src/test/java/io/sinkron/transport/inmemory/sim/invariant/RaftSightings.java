@@ -6,6 +6,7 @@ import io.sinkron.cluster.NodeStatus;
 import io.sinkron.cluster.Role;
 import io.sinkron.machine.raft.ConfigurationFormat;
 import io.sinkron.machine.raft.RaftEffects;
+import io.sinkron.machine.raft.RaftMessage.AppendAccepted;
 import io.sinkron.machine.raft.RaftMessage.AppendEntries;
 import io.sinkron.machine.raft.RaftMessage.AppendRejected;
 import io.sinkron.machine.raft.RaftMessage.InstallSnapshot;
@@ -14,6 +15,7 @@ import io.sinkron.machine.raft.RaftMessage.ReadRequest;
 import io.sinkron.machine.raft.RaftMessage.ReadResponse;
 import io.sinkron.machine.raft.RaftMessage.TimeoutNow;
 import io.sinkron.machine.raft.RaftMessage.VoteRequest;
+import io.sinkron.node.Call;
 import io.sinkron.node.core.Node;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.LogStore;
@@ -35,6 +37,10 @@ public final class RaftSightings implements WorldObserver {
         private long lastIndex;
         private Role role = Role.FOLLOWER;
         private boolean isRunning;
+
+        /** Whether this turn may have brought a proposal. */
+        private boolean hasNewWork;
+
         private final TreeMap<Long, Configuration> configurations = new TreeMap<>();
     }
 
@@ -103,6 +109,7 @@ public final class RaftSightings implements WorldObserver {
                 marks.reached("two leaders of different terms");
             }
         }
+        seen.hasNewWork = false;
         seen.role = status.role();
         seen.term = status.term();
     }
@@ -110,6 +117,11 @@ public final class RaftSightings implements WorldObserver {
     @Override
     public void writing(NodeId node, RaftEffects.Write write) {
         Seen seen = seen(node);
+        if (seen.role == Role.LEADER
+                && !seen.hasNewWork
+                && write.batch().entries().size() >= 4) {
+            marks.reached("waiting entries left together");
+        }
         long cut = write.batch().truncateFrom();
         if (cut > 0) {
             seen.lastIndex = cut - 1;
@@ -194,7 +206,13 @@ public final class RaftSightings implements WorldObserver {
     }
 
     @Override
+    public void called(NodeId node, Thread caller, long id, Call call) {
+        seen(node).hasNewWork = true;
+    }
+
+    @Override
     public void received(NodeId node, NodeId from, Message message) {
+        seen(node).hasNewWork |= !(message instanceof AppendAccepted);
         Seen seen = seen(node);
         if (message instanceof VoteRequest request && request.term() <= seen.term - 2) {
             marks.reached("vote request two terms late");
