@@ -158,6 +158,7 @@ class ReactiveCacheTest {
                 TRANSACTIONS,
                 "sinkron.caches.prices.max-entries=1000",
                 "sinkron.caches.local.values=local",
+                "sinkron.caches.unaware.keep-loaded=true",
                 "sinkron.caches.unaware.transaction-aware=false");
     }
 
@@ -343,6 +344,13 @@ class ReactiveCacheTest {
         rollBack(here.putElsewhere("rice", "new"));
         assertEquals("new", cache("unaware").get("rice", String.class));
         assertEquals("loaded", here.getLocal("rice", "loaded").block(PATIENCE));
+    }
+
+    @Test
+    void aCacheThatIsNotTransactionAwareKeepsTheLaterOfTwoConcurrentPuts() {
+        duringTheCommit(() -> there.putElsewhere("salt", "later"));
+        commit(here.putElsewhere("salt", "earlier"));
+        assertEquals("later", cache("unaware").get("salt", String.class));
     }
 
     @ParameterizedTest
