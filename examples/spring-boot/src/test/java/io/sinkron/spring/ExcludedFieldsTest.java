@@ -124,6 +124,17 @@ class ExcludedFieldsTest {
         }
     }
 
+    /** Kotlin appends its module's name to the accessors of an internal property. */
+    static class FromKotlin {
+        public String name = "ann";
+        private @Nullable String session;
+
+        @JsonIgnore
+        public @Nullable String getSession$shop() {
+            return session;
+        }
+    }
+
     static class Name {
         public String text = "ann";
         boolean isLocked;
@@ -181,6 +192,8 @@ class ExcludedFieldsTest {
     private static Stream<Object> correctValues(int jackson) {
         Legacy legacy = new Legacy();
         legacy.session = "17";
+        FromKotlin fromKotlin = new FromKotlin();
+        fromKotlin.session = "17";
         Map<String, Object> order = Map.of("id", 7L, "price", new BigDecimal("1.25"));
         Object tree = jackson == 3 ? new JsonMapper().valueToTree(order) : new ObjectMapper().valueToTree(order);
         MixedIn mixedIn = new MixedIn();
@@ -205,6 +218,7 @@ class ExcludedFieldsTest {
                 new Notes(Map.of("todo", "", "done", "tea")),
                 new Price(BigDecimal.TEN),
                 legacy,
+                fromKotlin,
                 tree,
                 used(),
                 List.of(used()));

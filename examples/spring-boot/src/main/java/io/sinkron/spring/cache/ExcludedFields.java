@@ -100,14 +100,14 @@ final class ExcludedFields {
         return names.stream().anyMatch(name -> others.stream().anyMatch(other -> isSameProperty(name, other)));
     }
 
-    /** Compares the names of fields, accessors or properties, whatever their prefix or naming strategy. */
+    /** Compares the names of fields, accessors or properties, whatever their prefix, naming strategy or Kotlin module. */
     private static boolean isSameProperty(String one, String other) {
         return plain(one).equals(plain(other));
     }
 
     private static String plain(String name) {
         return name.replaceFirst("^(get|set|is)(Is)?(?=[A-Z_])", "")
-                .replaceAll("[-_.]", "")
+                .replaceAll("[-_.]|\\$.*", "")
                 .toLowerCase(Locale.ROOT);
     }
 
