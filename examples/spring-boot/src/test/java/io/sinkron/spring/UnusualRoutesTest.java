@@ -365,8 +365,49 @@ class UnusualRoutesTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource(names = {"TRANSACTION_PROXY", "PROXY_UNDER_DECORATOR"})
+    void aRollbackToASavepointUndoesOnlyTheLaterPutsThatTheProxyHoldsBack(CacheRoute route) {
+        try (var app = route.start(node, namespace, "sinkron.caches.prices.keep-loaded=true")) {
+            Shop shop = app.getBean(Shop.class);
+            shop.save("before", 1L);
+            shop.save("within", 1L);
+            new TransactionTemplate(new FakeTransactions()).executeWithoutResult(status -> {
+                shop.save("before", 2L);
+                TransactionSynchronizationManager.getSynchronizations().forEach(each -> each.savepoint(this));
+                shop.save("within", 2L);
+                TransactionSynchronizationManager.getSynchronizations().forEach(each -> each.savepointRollback(this));
+            });
+            assertEquals(2, shop.price("before", hit()));
+            assertEquals(1, shop.price("within", hit()));
+        }
+    }
+
     @EnableCaching
     static class Child {}
+
+    @Test
+    void aStartingChildContextDoesNotEvictTheOnlyCopyOfAValue() {
+        try (var parent = CacheRoute.DEFAULT.start(node, namespace, "sinkron.caches.prices.keep-loaded=true");
+                var child = new AnnotationConfigApplicationContext()) {
+            parent.getBean(Shop.class).save("only", 1L);
+            child.setParent(parent);
+            child.register(Child.class, Shop.class);
+            child.addApplicationListener((ApplicationListener<ContextRefreshedEvent>) refreshed -> {
+                Shop shop = child.getBean(Shop.class);
+                assertThrows(
+                        ArithmeticException.class,
+                        () -> shop.price("absent", () -> {
+                            throw new ArithmeticException();
+                        }));
+                shop.save("only", 2L);
+            });
+            String refusal =
+                    assertThrows(RuntimeException.class, child::refresh).getMessage();
+            assertTrue(refusal.contains("@EnableAutoConfiguration"), refusal);
+            assertEquals(1, parent.getBean(Shop.class).price("only", hit()));
+        }
+    }
 
     @Test
     void aChildContextUsesItsParentsCaches() {
