@@ -36,6 +36,10 @@ class UnsavedWritesTest implements WorldObserver {
     private SimulatedNodes three;
     private CacheImport writes;
     private final Map<Class<?>, Integer> sent = new HashMap<>();
+    private final Map<Bytes, Duration> writtenBackAt = new HashMap<>();
+
+    /** How long each peer's last answer to a write-back took, counted from its last repetition. */
+    private final Map<NodeId, Duration> lastAnswers = new HashMap<>();
 
     private void start(Memory memory) {
         three = new SimulatedNodes(memory, options -> CacheImport.withHeap(options, 32), this);
@@ -52,6 +56,16 @@ class UnsavedWritesTest implements WorldObserver {
     @Override
     public void sent(NodeId from, NodeId to, Message message) {
         sent.merge(message.getClass(), 1, Integer::sum);
+        if (message instanceof CacheMessage.WriteBack writeBack) {
+            writtenBackAt.put(writeBack.key(), three.now());
+        }
+    }
+
+    @Override
+    public void received(NodeId node, NodeId from, Message message) {
+        if (message instanceof CacheMessage.WriteBackAck ack && writtenBackAt.containsKey(ack.key())) {
+            lastAnswers.put(from, three.now().minus(writtenBackAt.remove(ack.key())));
+        }
     }
 
     private long stateBytes() {
@@ -105,8 +119,12 @@ class UnsavedWritesTest implements WorldObserver {
         start(Memory.REPLICATED);
         three.machines().forEach(member -> member.rate(1));
         int keys = 400;
-        // Until a peer has answered late, waiting messages look like lost ones and are repeated.
-        putSmallValues(keys, "j".repeat(100));
+        // Unless a peer's last answer was late, waiting messages look like lost ones and are repeated.
+        int bursts = 0;
+        do {
+            assertTrue(++bursts < 10, lastAnswers::toString);
+            putSmallValues(keys, "j".repeat(99) + bursts);
+        } while (lastAnswers.values().stream().anyMatch(time -> time.toMillis() < 200));
         sent.clear();
         putSmallValues(keys, "k".repeat(100));
 
