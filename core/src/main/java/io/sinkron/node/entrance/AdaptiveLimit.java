@@ -58,6 +58,7 @@ final class AdaptiveLimit {
     private static final int FIRST_WRITES = 256;
 
     private final boolean isOfAcquires;
+    private final boolean isOfSends;
     private final boolean isOfWrites;
     private final long createdNanos;
 
@@ -98,6 +99,7 @@ final class AdaptiveLimit {
 
     AdaptiveLimit(CallKind kind, long now) {
         isOfAcquires = kind == CallKind.ACQUIRE;
+        isOfSends = kind == CallKind.SEND;
         isOfWrites = kind == CallKind.WRITE;
         createdNanos = now;
         flights = kind == CallKind.READ || kind == CallKind.LOOKUP ? 4 : 2;
@@ -174,7 +176,9 @@ final class AdaptiveLimit {
             double inTime = recentServed / Math.max(1, recentNanos) * flight;
             return HEADROOM + (int) Math.min(busy, inTime);
         }
-        boolean isLate = latencyNanos > (hasWaiting ? 0 : PERIOD_NANOS);
+        // On a saturated link, the first late answer can take seconds, and too many sends would start meanwhile.
+        boolean isOverdue = isOfSends && peakServed > 0 && now - servedNanos > 2 * PERIOD_NANOS;
+        boolean isLate = isOverdue || latencyNanos > (hasWaiting ? 0 : PERIOD_NANOS);
         boolean isBacklog = open >= MIN_BACKLOG && open > peakPerNano * HORIZON_NANOS / 2;
         // Acquires stay limited as long as any are waiting. Nothing else throttles them on their way to the log, so the
         // rest of a backlog must not start all at once.

@@ -69,6 +69,15 @@ class AdaptiveLimitTest {
     }
 
     @ParameterizedTest
+    @CsvSource({"SEND, 1, 400, false", "SEND, 1, 401, true", "SEND, 0, 401, false", "READ, 1, 401, false"})
+    void aSilenceAfterPromptAnswersLimitsABacklogOfSends(
+            CallKind kind, int answers, long silentMillis, boolean isLimited) {
+        AdaptiveLimit limit = new AdaptiveLimit(kind, 0);
+        answer(limit, answers, 100, 100, 100);
+        assertEquals(isLimited, calls(limit, 1_000, 100 + silentMillis) < Integer.MAX_VALUE);
+    }
+
+    @ParameterizedTest
     @CsvSource({"7, false", "8, true"})
     void eightLateAnswersLimitABacklogBeforeThePeriodEnds(int answers, boolean isLimited) {
         AdaptiveLimit limit = new AdaptiveLimit(CallKind.SEND, 0);

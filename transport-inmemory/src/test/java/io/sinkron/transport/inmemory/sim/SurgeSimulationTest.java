@@ -80,6 +80,12 @@ class SurgeSimulationTest {
     }
 
     @Test
+    @Tag("slow")
+    void aClientWhoseAnswersStallBehindTheLeadersOwnSendsAdmitsFewMore() {
+        check(27_010_517_040_024L);
+    }
+
+    @Test
     void burstsAfterAPauseReachADistantStoreInTime() {
         try (SimulatedNodes cluster =
                 new SimulatedNodes(Memory.EXTERNAL, options -> options(options, Memory.EXTERNAL), 1)) {
