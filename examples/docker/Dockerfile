@@ -1,5 +1,5 @@
 # syntax=docker/dockerfile:1
-# Built from the repository's root: docker build -f examples/docker/Dockerfile -t sinkron:2.0.0 .
+# Built from the repository's root: docker build -f examples/docker/Dockerfile -t sinkron:3.0.0 .
 
 FROM maven:3.9-eclipse-temurin-17 AS build
 WORKDIR /source

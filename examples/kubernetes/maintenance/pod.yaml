@@ -19,7 +19,7 @@ spec:
     seccompProfile: {type: RuntimeDefault}
   containers:
     - name: sinkron
-      image: sinkron:2.0.0
+      image: sinkron:3.0.0
       imagePullPolicy: IfNotPresent
       securityContext:
         allowPrivilegeEscalation: false

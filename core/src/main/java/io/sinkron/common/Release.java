@@ -6,7 +6,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 public final class Release {
     /** The version number, which must match the one in the build. */
-    public static final String NAME = "2.0.0";
+    public static final String NAME = "3.0.0";
 
     /**
      * The key under which a member's metadata holds its release. Metadata is used because older releases pass it on
