@@ -180,7 +180,7 @@ public final class Fuzzer {
     }
 
     private static long allocated() {
-        return THREADS.getThreadAllocatedBytes(Thread.currentThread().getId());
+        return THREADS.getThreadAllocatedBytes(Thread.currentThread().threadId());
     }
 
     private long mayAllocate(byte[] input) {

@@ -62,7 +62,7 @@ class AppendCostTest {
             for (int i = 0; i < 2 * BATCHES; i++) {
                 batches.add(entries(1 + i * ENTRIES, (i + 1) * ENTRIES, 1));
             }
-            long thread = Thread.currentThread().getId();
+            long thread = Thread.currentThread().threadId();
             long before = 0;
             for (int i = 0; i < 2 * BATCHES; i++) {
                 if (i == BATCHES) {

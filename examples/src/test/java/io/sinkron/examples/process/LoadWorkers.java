@@ -200,7 +200,7 @@ final class LoadWorkers {
 
     /** Repeats a request with one idempotency key until its outcome is known. */
     private Answer certainly(ApiCaller first, String method, String path, String body) throws InterruptedException {
-        String key = "load-" + System.nanoTime() + "-" + Thread.currentThread().getId();
+        String key = "load-" + System.nanoTime() + "-" + Thread.currentThread().threadId();
         for (int i = 0; i < 200; i++) {
             ApiCaller node = isFailingOver ? nodes.get((nodes.indexOf(first) + i) % nodes.size()) : first;
             try {

@@ -19,7 +19,7 @@ final class SharedNodes implements ParameterResolver {
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
         return context.getRoot()
                 .getStore(HERE)
-                .getOrComputeIfAbsent(ThreeNodes.class, type -> start(), ThreeNodes.class);
+                .computeIfAbsent(ThreeNodes.class, type -> start(), ThreeNodes.class);
     }
 
     private static ThreeNodes start() {

@@ -276,6 +276,7 @@ public final class SteppedThreads implements AutoCloseable {
 
         /** The same in each run of a seed, unlike the JDK's. */
         @Override
+        @SuppressWarnings("deprecation") // Its replacement is final.
         public long getId() {
             return number;
         }
