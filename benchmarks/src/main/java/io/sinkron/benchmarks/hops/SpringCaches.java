@@ -1,6 +1,5 @@
 package io.sinkron.benchmarks.hops;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.NodeId;
@@ -17,6 +16,7 @@ import org.springframework.cache.annotation.AnnotationCacheOperationSource;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.interceptor.CacheInterceptor;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Spring's cache annotations over the starter's cache manager, without an application context and its threads. */
 @NullMarked
@@ -43,7 +43,7 @@ final class SpringCaches {
     }
 
     static Shop shop(Sinkron node) {
-        ObjectMapper json = new ObjectMapper();
+        JsonMapper json = new JsonMapper();
         SinkronCacheManager manager = new SinkronCacheManager(
                 node,
                 type -> Codec.of(

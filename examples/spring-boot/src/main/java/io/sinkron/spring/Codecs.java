@@ -6,8 +6,8 @@ import org.jspecify.annotations.NullMarked;
 import org.springframework.core.ParameterizedTypeReference;
 
 /**
- * Makes codecs from the application's own JSON mapper, of Jackson 2 or 3. The starter provides this bean, and uses it
- * for listeners and caches.
+ * Makes codecs from the application's own {@code JsonMapper}. The starter provides this bean, and uses it for
+ * listeners and caches.
  *
  * <pre>{@code
  * MessageQueue<Order> orders = node.queue("orders", codecs.json(Order.class));

@@ -11,7 +11,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.convert.ApplicationConversionService;
@@ -94,7 +93,7 @@ final class ListenerParameters {
         String name = named.isEmpty() && parameterNames != null ? parameterNames[parameter.getParameterIndex()] : named;
         Assert.isTrue(!name.isEmpty(), "name the header in @Header, or compile with javac -parameters");
         Class<?> type = parameter.getParameterType();
-        boolean isOptional = !set.required() || isOptional(parameter);
+        boolean isOptional = !set.required() || parameter.isOptional();
         String otherwise = !set.defaultValue().equals(ValueConstants.DEFAULT_NONE)
                 ? resolver.apply(set.defaultValue())
                 : isOptional && type == boolean.class ? "false" : null;
@@ -119,17 +118,6 @@ final class ListenerParameters {
                         wrong);
             }
         };
-    }
-
-    /**
-     * Returns whether a parameter is optional or nullable. Spring 6 overlooks a type-use {@code Nullable} such as
-     * JSpecify's, so this method also checks the annotations of the parameter's type.
-     */
-    private static boolean isOptional(MethodParameter parameter) {
-        return parameter.isOptional()
-                || Stream.of(parameter.getParameter().getAnnotatedType().getAnnotations())
-                        .anyMatch(
-                                found -> found.annotationType().getSimpleName().equals("Nullable"));
     }
 
     Type valueType() {

@@ -15,7 +15,8 @@ import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnExpression;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
+import org.springframework.boot.health.contributor.Health;
+import org.springframework.boot.health.contributor.HealthIndicator;
 import org.springframework.cache.CacheManager;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -62,32 +63,15 @@ final class OptionalConfiguration implements AopInfrastructureBean {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(org.springframework.boot.actuate.health.HealthIndicator.class)
+    @ConditionalOnClass(HealthIndicator.class)
     @ConditionalOnMissingBean(name = INDICATOR)
     @ConditionalOnExpression(IS_HEALTH_ON)
-    static class Boot3Health implements AopInfrastructureBean {
+    static class Indicator implements AopInfrastructureBean {
         @Bean(INDICATOR)
-        org.springframework.boot.actuate.health.HealthIndicator indicator(NodeHealth health) {
+        HealthIndicator indicator(NodeHealth health) {
             return () -> {
                 NodeHealth.Report report = health.report();
-                return org.springframework.boot.actuate.health.Health.status(report.status())
-                        .withDetails(report.details())
-                        .build();
-            };
-        }
-    }
-
-    @Configuration(proxyBeanMethods = false)
-    @ConditionalOnClass(org.springframework.boot.health.contributor.HealthIndicator.class)
-    @ConditionalOnMissingClass("org.springframework.boot.actuate.health.HealthIndicator")
-    @ConditionalOnMissingBean(name = INDICATOR)
-    @ConditionalOnExpression(IS_HEALTH_ON)
-    static class Boot4Health implements AopInfrastructureBean {
-        @Bean(INDICATOR)
-        org.springframework.boot.health.contributor.HealthIndicator indicator(NodeHealth health) {
-            return () -> {
-                NodeHealth.Report report = health.report();
-                return org.springframework.boot.health.contributor.Health.status(report.status())
+                return Health.status(report.status())
                         .withDetails(report.details())
                         .build();
             };

@@ -7,9 +7,6 @@ import io.sinkron.lock.LockService;
 import io.sinkron.lock.LockTimeoutException;
 import io.sinkron.lock.NotHolderException;
 import io.sinkron.spring.support.LostLocks;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Method;
-import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.ConcurrentModificationException;
@@ -18,51 +15,26 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
-import org.springframework.aop.support.AopUtils;
-import org.springframework.util.ClassUtils;
+import org.springframework.integration.support.locks.DistributedLock;
 
 /**
  * A lock of the {@link SinkronLockRegistry}. The holding thread can unlock it through any {@code RegistryLock} with the
  * same node and name. Thread-safe.
  */
 @NullMarked
-record RegistryLock(LockService locks, String name) implements Lock, InvocationHandler {
-    /** Spring Integration 7 has this interface. The starter is compiled against version 6, so a proxy implements it. */
-    private static final String DISTRIBUTED_LOCK = "org.springframework.integration.support.locks.DistributedLock";
-
-    private static final @Nullable Class<?> DISTRIBUTED =
-            ClassUtils.isPresent(DISTRIBUTED_LOCK, RegistryLock.class.getClassLoader())
-                    ? ClassUtils.resolveClassName(DISTRIBUTED_LOCK, RegistryLock.class.getClassLoader())
-                    : null;
-
+record RegistryLock(LockService locks, String name) implements DistributedLock {
     /** This thread's lock acquisitions that have a time to live, the most recent one last. */
     private static final ThreadLocal<List<Expiring>> EXPIRING = ThreadLocal.withInitial(ArrayList::new);
 
     private record Expiring(RegistryLock lock, LockHandle handle) {}
-
-    /** Returns this lock as a {@code DistributedLock}, if Spring Integration has that type. */
-    Lock exposed() {
-        return DISTRIBUTED == null
-                ? this
-                : (Lock) Proxy.newProxyInstance(DISTRIBUTED.getClassLoader(), new Class<?>[] {DISTRIBUTED}, this);
-    }
-
-    @Override
-    public @Nullable Object invoke(Object proxy, Method method, Object[] arguments) throws Throwable {
-        if (AopUtils.isEqualsMethod(method)) {
-            return proxy == arguments[0];
-        }
-        Method own = RegistryLock.class.getMethod(method.getName(), method.getParameterTypes());
-        return AopUtils.invokeJoinpointUsingReflection(this, own, arguments);
-    }
 
     @Override
     public void lock() {
         forAcquiring().lock();
     }
 
-    /** Implements {@code DistributedLock}. Like {@link #lock()}, it ignores interrupts. */
+    /** Ignores interrupts, like {@link #lock()}. */
+    @Override
     public void lock(Duration timeToLive) {
         boolean wasInterrupted = false;
         try {
@@ -97,7 +69,7 @@ record RegistryLock(LockService locks, String name) implements Lock, InvocationH
         return forAcquiring().tryLock(time, unit);
     }
 
-    /** Implements {@code DistributedLock}. */
+    @Override
     public boolean tryLock(Duration maxWait, Duration timeToLive) throws InterruptedException {
         if (Thread.interrupted()) {
             throw new InterruptedException();

@@ -26,10 +26,7 @@ import org.springframework.context.annotation.Role;
 @NullMarked
 @AutoConfiguration(
         after = SinkronAutoConfiguration.class,
-        beforeName = {
-            "org.springframework.boot.autoconfigure.cache.CacheAutoConfiguration",
-            "org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration"
-        })
+        beforeName = "org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration")
 @ConditionalOnProperty(name = "spring.cache.type", havingValue = "sinkron")
 @ConditionalOnBean(CacheAspectSupport.class)
 @ConditionalOnMissingBean(value = CacheManager.class, name = "cacheResolver")

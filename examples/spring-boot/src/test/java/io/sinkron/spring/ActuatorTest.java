@@ -23,19 +23,19 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.MDC;
-import org.springframework.boot.SpringBootVersion;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.availability.AvailabilityChangeEvent;
 import org.springframework.boot.availability.LivenessState;
 import org.springframework.boot.availability.ReadinessState;
+import org.springframework.boot.health.actuate.endpoint.HealthEndpoint;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
-import org.springframework.expression.spel.standard.SpelExpressionParser;
+import tools.jackson.databind.json.JsonMapper;
 
-/** An application with all of Spring Boot's own configuration. It names no class that differs between Boot's lines. */
+/** An application with all of Spring Boot's own configuration. */
 @Timeout(120)
 class ActuatorTest {
     private static final BlockingQueue<String> TRACES = new LinkedBlockingQueue<>();
@@ -133,12 +133,8 @@ class ActuatorTest {
     }
 
     private static String health(String path) {
-        Object health = new SpelExpressionParser()
-                .parseExpression("healthForPath('" + path + "')")
-                .getValue(app.getBean("healthEndpoint"));
-        return new com.fasterxml.jackson.databind.ObjectMapper()
-                .valueToTree(health)
-                .toString();
+        return new JsonMapper()
+                .writeValueAsString(app.getBean(HealthEndpoint.class).healthForPath(path));
     }
 
     private static boolean is(String status, String path) {
@@ -148,7 +144,6 @@ class ActuatorTest {
     /** One test, because it ends with the node's death. */
     @Test
     void tracesMetersAndHealthFollowTheNode() throws Exception {
-        assertTrue(SpringBootVersion.getVersion().startsWith(System.getProperty("sinkron.boot", "3.5")));
         assertInstanceOf(SinkronCacheManager.class, app.getBean(CacheManager.class));
         Codec<Order> orders = app.getBean(Codecs.class).json(Order.class);
         assertEquals("{\"order_id\":\"1\"}", new String(orders.encode(new Order("1")), StandardCharsets.UTF_8));

@@ -13,7 +13,6 @@ import io.sinkron.Sinkron;
 import io.sinkron.spring.cache.SinkronCacheManager;
 import io.sinkron.transport.netty.NettyTransport;
 import java.io.IOException;
-import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.file.Path;
@@ -25,7 +24,6 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.cache.configuration.MutableConfiguration;
 import org.junit.jupiter.api.AfterAll;
@@ -37,7 +35,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.aop.AopAutoConfiguration;
+import org.springframework.boot.cache.autoconfigure.CacheAutoConfiguration;
+import org.springframework.boot.cache.autoconfigure.CacheManagerCustomizer;
+import org.springframework.boot.cache.autoconfigure.JCacheManagerCustomizer;
 import org.springframework.boot.context.annotation.Configurations;
+import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.cache.CacheManager;
@@ -51,20 +53,12 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.context.annotation.Bean;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
-import org.springframework.util.ClassUtils;
 
 /** An application that works with one of Spring Boot's cache providers gets the starter, and nothing else changes. */
 @Timeout(120)
 @Tag("slow")
-@Tag("boot4")
 class AddedStarterTest {
     private static final String WITHOUT = "sinkron.enabled=false";
-    private static final String BOOT_CACHE = System.getProperty("sinkron.boot") == null
-            ? "org.springframework.boot.autoconfigure.cache."
-            : "org.springframework.boot.cache.autoconfigure.";
-    private static final String BOOT_REDIS = System.getProperty("sinkron.boot") == null
-            ? "org.springframework.boot.autoconfigure.data.redis.RedisAutoConfiguration"
-            : "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration";
 
     private static Sinkron server;
     private static String cluster;
@@ -150,9 +144,9 @@ class AddedStarterTest {
                 SinkronAutoConfiguration.class,
                 SwitchedOffAutoConfiguration.class,
                 AopAutoConfiguration.class,
-                load(BOOT_CACHE + "CacheAutoConfiguration")));
+                CacheAutoConfiguration.class));
         if (provider == Provider.REDIS) {
-            automatic.add(load(BOOT_REDIS));
+            automatic.add(DataRedisAutoConfiguration.class);
             TestPropertyValues.of("spring.data.redis.client-type=jedis").applyTo(app);
         }
         for (Object part : parts) {
@@ -169,25 +163,6 @@ class AddedStarterTest {
         }
         app.refresh();
         return app;
-    }
-
-    private static Class<?> load(String name) {
-        return ClassUtils.resolveClassName(name, AddedStarterTest.class.getClassLoader());
-    }
-
-    /** Implements one of Spring Boot's customizers, whose packages differ between its lines. */
-    static <T> Object customizer(String name, Class<T> target, Consumer<T> change) {
-        Object identity = new Object();
-        return Proxy.newProxyInstance(
-                AddedStarterTest.class.getClassLoader(),
-                new Class<?>[] {load(BOOT_CACHE + name)},
-                (proxy, method, arguments) -> {
-                    if (!method.getName().equals("customize")) {
-                        return method.invoke(identity, arguments);
-                    }
-                    change.accept(target.cast(arguments[0]));
-                    return null;
-                });
     }
 
     private static List<Integer> answers(ConfigurableApplicationContext app) {
@@ -258,11 +233,8 @@ class AddedStarterTest {
 
     @Test
     void theSimpleProviderWithACustomizer() {
-        compare(
-                Provider.SIMPLE,
-                "the bean own",
-                customizer(
-                        "CacheManagerCustomizer", ConcurrentMapCacheManager.class, it -> it.setAllowNullValues(false)));
+        compare(Provider.SIMPLE, "the bean own", (CacheManagerCustomizer<ConcurrentMapCacheManager>)
+                it -> it.setAllowNullValues(false));
     }
 
     @Test
@@ -279,11 +251,11 @@ class AddedStarterTest {
 
     @Test
     void jcacheWithACustomizerAndABeanThatInjectsItsManager() {
-        Object regions = customizer("JCacheManagerCustomizer", javax.cache.CacheManager.class, manager -> {
+        JCacheManagerCustomizer regions = manager -> {
             if (manager.getCache("prices") == null) {
                 manager.createCache("prices", new MutableConfiguration<>());
             }
-        });
+        };
         compare(Provider.JCACHE, "the bean own", regions, Regions.class);
         try (var app = start(Provider.JCACHE, regions, Regions.class, "spring.cache.type=sinkron")) {
             assertInstanceOf(SinkronCacheManager.class, app.getBean(CacheManager.class));

@@ -37,12 +37,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Runs the application of {@code src/it/bank} as three members: WebFlux servers with R2DBC and PostgreSQL, whose
- * deposits are written with Reactor and whose withdrawals are Kotlin coroutines. Instance 1 has Spring Boot 4, and the
- * others Spring Boot 3.
+ * deposits are written with Reactor and whose withdrawals are Kotlin coroutines.
  */
 @Tag("slow")
 class BankIT {
@@ -77,8 +75,8 @@ class BankIT {
         client.awaitReady(Apps.PATIENCE);
     }
 
-    private static String classPath(int instance) throws IOException {
-        Path built = Path.of("target", instance == 1 ? "boot4" : "boot3", "bank", "target");
+    private static String classPath() throws IOException {
+        Path built = Path.of("target", "it", "bank", "target");
         return built.resolve("classes") + File.pathSeparator + Files.readString(built.resolve("classpath.txt"));
     }
 
@@ -89,7 +87,7 @@ class BankIT {
     private static void startInstance(int number) throws IOException {
         INSTANCES[number] = Child.java(
                 "-cp",
-                classPath(number),
+                classPath(),
                 "bank.Bank",
                 "--server.address=127.0.0.1",
                 "--server.port=" + PORTS.get(number),
@@ -151,24 +149,20 @@ class BankIT {
         awaitRows("pg_stat_activity WHERE wait_event_type = 'Lock' AND query LIKE '" + statement + "%'");
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {0, 1})
-    void monosCoroutinesAndFlowsRunUnderTheirLocks(int instance) {
-        String account = "/accounts/ann" + instance;
-        open("ann" + instance);
-        assertEquals("200 70", post(instance, account + "/deposit/70"), INSTANCES[instance]::toString);
-        assertEquals("200 50", post(instance, account + "/withdraw/20"), INSTANCES[instance]::toString);
-        assertEquals("200 account/ann" + instance, post(instance, account + "/lock"));
-        assertEquals(
-                "200 [70 under account/ann%d, -20 under account/ann%d]".formatted(instance, instance),
-                post(instance, account + "/history"));
-        assertTrue(INSTANCES[instance].toString().contains("(v" + (3 + instance) + "."));
-        INSTANCES[instance].assertNoStarterWarning();
+    @Test
+    void monosCoroutinesAndFlowsRunUnderTheirLocks() {
+        String account = "/accounts/ann";
+        open("ann");
+        assertEquals("200 70", post(0, account + "/deposit/70"), INSTANCES[0]::toString);
+        assertEquals("200 50", post(0, account + "/withdraw/20"), INSTANCES[0]::toString);
+        assertEquals("200 account/ann", post(0, account + "/lock"));
+        assertEquals("200 [70 under account/ann, -20 under account/ann]", post(0, account + "/history"));
+        INSTANCES[0].assertNoStarterWarning();
     }
 
     @Test
     void withoutTheBridgeToReactorASuspendingFunctionFailsTheStart() throws Exception {
-        String path = classPath(0).replace("kotlinx-coroutines-reactor", "absent");
+        String path = classPath().replace("kotlinx-coroutines-reactor", "absent");
         try (Child app = Child.java(
                 "-cp",
                 path,
@@ -186,9 +180,8 @@ class BankIT {
     }
 
     /** Kotlin compiles a function that returns a {@code Flow} to a plain method, so Java can declare one too. */
-    @ParameterizedTest
-    @ValueSource(ints = {0, 1})
-    void withoutTheBridgeToReactorAFlowFailsTheStart(int instance) throws Exception {
+    @Test
+    void withoutTheBridgeToReactorAFlowFailsTheStart() throws Exception {
         Path source = Files.writeString(directory.resolve("Flows.java"), """
                 import io.sinkron.spring.*;
                 import kotlinx.coroutines.flow.*;
@@ -226,7 +219,7 @@ class BankIT {
                         }
                     }
                 }""");
-        String path = classPath(instance).replace("kotlinx-coroutines-reactor", "absent");
+        String path = classPath().replace("kotlinx-coroutines-reactor", "absent");
         try (Child app = Child.java("-cp", path, source.toString())) {
             assertEquals(0, app.exitStatus(), app::toString);
             String remedy = ": a Flow needs kotlinx-coroutines-reactor; add this library";

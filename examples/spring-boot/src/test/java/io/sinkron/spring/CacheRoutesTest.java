@@ -42,7 +42,6 @@ import reactor.core.publisher.Mono;
 /** Checks each promise of spring-caches.md on each {@link CacheRoute}, with one instance at a member and one at a client. */
 @Timeout(300)
 @Tag("slow")
-@Tag("boot4")
 class CacheRoutesTest {
     private static final FakeReactiveTransactions REACTIVE = new FakeReactiveTransactions();
     private static final Map<CacheRoute, Pair> PAIRS = new EnumMap<>(CacheRoute.class);

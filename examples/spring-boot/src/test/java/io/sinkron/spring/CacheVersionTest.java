@@ -4,9 +4,6 @@ import static io.sinkron.spring.TwoInstances.hit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import io.sinkron.Sinkron;
 import java.util.Arrays;
 import java.util.List;
@@ -24,6 +21,8 @@ import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.context.ConfigurableApplicationContext;
+import tools.jackson.databind.PropertyNamingStrategies;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Instances with different values of the cache option {@code version} use one cache. */
 @Timeout(120)
@@ -154,9 +153,9 @@ class CacheVersionTest {
     @Test
     void aChangedJsonNameLosesNoField() {
         shop(first).customer(id);
-        ObjectMapper snakeCase = new ObjectMapper()
-                .setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
-                .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+        JsonMapper snakeCase = JsonMapper.builder()
+                .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
+                .build();
         try (Logs logs = new Logs();
                 var next = Apps.start(node, Shop.class, snakeCase, "sinkron.caches.customers.version=2")) {
             assertEquals("ann@example.com", shop(next).customer(id).mailAddress());

@@ -19,10 +19,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the application of {@code src/it/checkout}, which has JPA, the outbox and a listener, through an outage. */
 @Tag("slow")
@@ -36,15 +35,14 @@ class CheckoutIT {
     @TempDir
     private Path directory;
 
-    @ParameterizedTest
-    @ValueSource(strings = {"boot3", "boot4"})
-    void ordersAreTakenWhileTheClusterIsDownAndArePaidAfterwards(String line) throws Exception {
+    @Test
+    void ordersAreTakenWhileTheClusterIsDownAndArePaidAfterwards() throws Exception {
         assertTrue(Files.readString(Path.of("src/it/checkout/src/main/resources/application.yaml"))
                 .contains(Manual.block("docs/outbox.md", "readiness:")));
         Postgres database = Postgres.database();
         address = "127.0.0.1:" + FreePorts.next();
         port = FreePorts.next();
-        Path built = Path.of("target", line, "checkout", "target");
+        Path built = Path.of("target", "it", "checkout", "target");
         try (Sinkron server = startServer();
                 Child app = Child.java(
                         "-cp",

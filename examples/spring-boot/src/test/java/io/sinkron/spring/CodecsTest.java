@@ -7,9 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.PropertyNamingStrategies;
-import com.fasterxml.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 import io.sinkron.Codec;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -18,7 +15,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import tools.jackson.databind.DefaultTyping;
+import tools.jackson.databind.JavaType;
+import tools.jackson.databind.PropertyNamingStrategies;
 import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.jsontype.BasicPolymorphicTypeValidator;
 
 class CodecsTest {
     private static final AtomicBoolean IS_LOADED = new AtomicBoolean();
@@ -45,30 +45,15 @@ class CodecsTest {
     record Paid(long cents) implements Event {}
 
     @Test
-    void jackson2() throws Exception {
-        check(
-                new ObjectMapper() {}.setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
-                        .activateDefaultTyping(
-                                BasicPolymorphicTypeValidator.builder()
-                                        .allowIfSubType("io.")
-                                        .build(),
-                                ObjectMapper.DefaultTyping.JAVA_LANG_OBJECT));
-    }
-
-    @Test
-    void jackson3() throws Exception {
-        check(JsonMapper.builder()
-                .propertyNamingStrategy(tools.jackson.databind.PropertyNamingStrategies.SNAKE_CASE)
+    void theApplicationsMapperIsUsedWithoutItsDefaultTyping() throws Exception {
+        JsonMapper mapper = JsonMapper.builder()
+                .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
                 .activateDefaultTyping(
-                        tools.jackson.databind.jsontype.BasicPolymorphicTypeValidator.builder()
+                        BasicPolymorphicTypeValidator.builder()
                                 .allowIfSubType("io.")
                                 .build(),
                         DefaultTyping.JAVA_LANG_OBJECT)
-                .build());
-    }
-
-    /** The application's mapper is used, but not its default typing. */
-    private static void check(Object mapper) throws Exception {
+                .build();
         DefaultListableBeanFactory beans = new DefaultListableBeanFactory();
         beans.registerSingleton("mapper", mapper);
         Codecs codecs = new JacksonCodecs(beans);
@@ -88,10 +73,7 @@ class CodecsTest {
         assertThrows(Exception.class, () -> codecs.json(WithClass.class).decode(json("{'value':'" + name + "'}")));
         assertThrows(
                 Exception.class, () -> codecs.json(WithClassKeys.class).decode(json("{'value':{'" + name + "':1}}")));
-        Class<?> javaType = mapper instanceof JsonMapper
-                ? tools.jackson.databind.JavaType.class
-                : com.fasterxml.jackson.databind.JavaType.class;
-        assertThrows(Exception.class, () -> codecs.json(javaType).decode(json("'" + name + "'")));
+        assertThrows(Exception.class, () -> codecs.json(JavaType.class).decode(json("'" + name + "'")));
         assertFalse(IS_LOADED.get());
     }
 

@@ -7,16 +7,14 @@ import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Test;
 
-/** Runs {@code Scenarios.kt} of {@code src/it/bank} with PostgreSQL, under both lines of Spring Boot. */
+/** Runs {@code Scenarios.kt} of {@code src/it/bank} with PostgreSQL. */
 @Tag("slow")
 class CoroutinesIT {
-    @ParameterizedTest
-    @ValueSource(ints = {3, 4})
-    void locksAndTheGuidesRecipesHoldThroughCancelsAndRetries(int boot) throws Exception {
-        Path built = Path.of("target", "boot" + boot, "bank", "target");
+    @Test
+    void locksAndTheGuidesRecipesHoldThroughCancelsAndRetries() throws Exception {
+        Path built = Path.of("target", "it", "bank", "target");
         String url = Postgres.database().url();
         try (Child app = Child.java(
                 "-Djdbc.url=" + url,

@@ -1,6 +1,5 @@
 package io.sinkron.spring;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,19 +10,14 @@ import io.sinkron.lock.LockRequest;
 import java.time.Duration;
 import java.util.ConcurrentModificationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.springframework.aop.support.AopUtils;
-import org.springframework.util.ClassUtils;
+import org.springframework.integration.support.locks.DistributedLock;
 
-/**
- * The registry's locks as Spring Integration 7 sees them. Version 6 has no type for their methods with a time to live.
- */
+/** The registry's locks with a time to live. */
 class DistributedLockTest {
-    private static final String TYPE = "org.springframework.integration.support.locks.DistributedLock";
     private static final Duration HOUR = Duration.ofHours(1);
 
     private static Sinkron node;
@@ -40,20 +34,12 @@ class DistributedLockTest {
         node.close();
     }
 
-    /** Calls a method of {@code DistributedLock}, through that interface if it exists. */
-    private static Object call(Lock lock, String method, Object... times) throws Throwable {
-        Class<?> type = ClassUtils.isPresent(TYPE, null) ? Class.forName(TYPE) : lock.getClass();
-        Class<?>[] parameters =
-                times.length == 1 ? new Class<?>[] {Duration.class} : new Class<?>[] {Duration.class, Duration.class};
-        return AopUtils.invokeJoinpointUsingReflection(lock, type.getMethod(method, parameters), times);
-    }
-
     @Test
-    void holdsWithAndWithoutATimeToLiveAreReentrant() throws Throwable {
-        Lock lock = registry.obtain("a");
+    void holdsWithAndWithoutATimeToLiveAreReentrant() throws InterruptedException {
+        DistributedLock lock = registry.obtain("a");
         lock.lock();
-        call(lock, "lock", HOUR);
-        assertEquals(true, call(lock, "tryLock", Duration.ofDays(1), HOUR));
+        lock.lock(HOUR);
+        assertTrue(lock.tryLock(Duration.ofDays(1), HOUR));
         for (int holds = 3; holds > 0; holds--) {
             assertFalse(Apps.inThread(() -> registry.obtain("a").tryLock()).join());
             registry.obtain("a").unlock();
@@ -63,27 +49,26 @@ class DistributedLockTest {
     }
 
     @Test
-    void onlyTryLockHeedsAnInterruptOrGivesUp() throws Throwable {
-        Lock lock = registry.obtain("b");
+    void onlyTryLockHeedsAnInterruptOrGivesUp() throws InterruptedException {
+        DistributedLock lock = registry.obtain("b");
         Thread.currentThread().interrupt();
-        assertThrows(InterruptedException.class, () -> call(lock, "tryLock", HOUR, HOUR));
+        assertThrows(InterruptedException.class, () -> lock.tryLock(HOUR, HOUR));
         Thread.currentThread().interrupt();
-        call(lock, "lock", HOUR);
+        lock.lock(HOUR);
         assertTrue(Thread.interrupted());
         lock.unlock();
 
         assertTrue(
                 Apps.inThread(() -> node.locks().lock("b", HOUR.dividedBy(60)).isValid())
                         .join());
-        assertEquals(false, call(lock, "tryLock", Duration.ofSeconds(-1), HOUR));
+        assertFalse(lock.tryLock(Duration.ofSeconds(-1), HOUR));
     }
 
     @Test
     @Tag("slow")
-    @Tag("boot4")
-    void aLockIsLostAfterItsTimeToLive() throws Throwable {
-        Lock lock = registry.obtain("c");
-        call(lock, "lock", Duration.ofMillis(100));
+    void aLockIsLostAfterItsTimeToLive() throws InterruptedException {
+        DistributedLock lock = registry.obtain("c");
+        lock.lock(Duration.ofMillis(100));
         Apps.await("the lock has expired", () -> !Apps.isHeld(node, "c"));
         assertThrows(ConcurrentModificationException.class, lock::unlock);
         assertTrue(lock.tryLock());
@@ -92,11 +77,10 @@ class DistributedLockTest {
 
     @Test
     @Tag("slow")
-    @Tag("boot4")
-    void aThreadCanLockAKeyAgainThatItHasLetExpire() throws Throwable {
-        Lock lock = registry.obtain("d");
+    void aThreadCanLockAKeyAgainThatItHasLetExpire() throws InterruptedException {
+        DistributedLock lock = registry.obtain("d");
         for (int round = 0; round < 2; round++) {
-            assertEquals(true, call(lock, "tryLock", HOUR, Duration.ofMillis(100)));
+            assertTrue(lock.tryLock(HOUR, Duration.ofMillis(100)));
             Apps.await("the lock has expired", () -> !Apps.isHeld(node, "d"));
         }
         assertTrue(lock.tryLock());
@@ -105,11 +89,11 @@ class DistributedLockTest {
     }
 
     @Test
-    void anUnlockLeavesTheThreadsOtherLocksHeld() throws Throwable {
-        Lock first = registry.obtain("first");
-        Lock second = registry.obtain("second");
-        call(first, "lock", HOUR);
-        call(second, "lock", HOUR);
+    void anUnlockLeavesTheThreadsOtherLocksHeld() throws InterruptedException {
+        DistributedLock first = registry.obtain("first");
+        DistributedLock second = registry.obtain("second");
+        first.lock(HOUR);
+        second.lock(HOUR);
         first.unlock();
         assertTrue(Apps.isHeld(node, "second"));
         second.unlock();
@@ -132,7 +116,7 @@ class DistributedLockTest {
             });
             assertThrows(
                     InterruptedException.class,
-                    () -> call(registry.obtain(held.name()), "tryLock", Apps.PATIENCE, HOUR));
+                    () -> registry.obtain(held.name()).tryLock(Apps.PATIENCE, HOUR));
             interrupt.join();
             assertFalse(Thread.interrupted());
         }

@@ -14,7 +14,6 @@ import com.fasterxml.jackson.annotation.JsonIgnoreType;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonIncludeProperties;
 import com.fasterxml.jackson.annotation.JsonProperty;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.math.BigDecimal;
@@ -26,9 +25,8 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import tools.jackson.databind.json.JsonMapper;
@@ -163,19 +161,13 @@ class ExcludedFieldsTest {
         }
     }
 
-    private static Object mapper(int jackson) {
+    private static Object mapper() {
         JsonIgnoreProperties.Value ignored = JsonIgnoreProperties.Value.forIgnoredProperties("sessionId");
-        if (jackson == 3) {
-            return JsonMapper.builder()
-                    .addMixIn(MixedIn.class, FieldMixIn.class)
-                    .addMixIn(Secret.class, IgnoredType.class)
-                    .withConfigOverride(Configured.class, override -> override.setIgnorals(ignored))
-                    .build();
-        }
-        ObjectMapper mapper =
-                new ObjectMapper().addMixIn(MixedIn.class, FieldMixIn.class).addMixIn(Secret.class, IgnoredType.class);
-        mapper.configOverride(Configured.class).setIgnorals(ignored);
-        return mapper;
+        return JsonMapper.builder()
+                .addMixIn(MixedIn.class, FieldMixIn.class)
+                .addMixIn(Secret.class, IgnoredType.class)
+                .withConfigOverride(Configured.class, override -> override.setIgnorals(ignored))
+                .build();
     }
 
     private static User loggedIn(User user) {
@@ -189,13 +181,13 @@ class ExcludedFieldsTest {
         return name;
     }
 
-    private static Stream<Object> correctValues(int jackson) {
+    private static Stream<Object> correctValues() {
         Legacy legacy = new Legacy();
         legacy.session = "17";
         FromKotlin fromKotlin = new FromKotlin();
         fromKotlin.session = "17";
         Map<String, Object> order = Map.of("id", 7L, "price", new BigDecimal("1.25"));
-        Object tree = jackson == 3 ? new JsonMapper().valueToTree(order) : new ObjectMapper().valueToTree(order);
+        Object tree = new JsonMapper().valueToTree(order);
         MixedIn mixedIn = new MixedIn();
         mixedIn.sessionId = "17";
         Renamed renamed = new Renamed();
@@ -224,13 +216,12 @@ class ExcludedFieldsTest {
                 List.of(used()));
     }
 
-    @ParameterizedTest
-    @ValueSource(ints = {2, 3})
-    void onlyAFieldThatIsLostByAccidentIsRefused(int jackson) {
-        try (var app = Apps.start(LostFieldsTest.Caching.class, mapper(jackson))) {
+    @Test
+    void onlyAFieldThatIsLostByAccidentIsRefused() {
+        try (var app = Apps.start(LostFieldsTest.Caching.class, mapper())) {
             Cache cache = Objects.requireNonNull(app.getBean(CacheManager.class).getCache("values"));
             try (Logs logs = new Logs()) {
-                assertAll(correctValues(jackson).map(value -> () -> {
+                assertAll(correctValues().map(value -> () -> {
                     cache.put(value.getClass().getName(), value);
                     assertNotNull(cache.get(value.getClass().getName()));
                 }));

@@ -36,7 +36,8 @@ import org.springframework.context.annotation.Bean;
 class FewLibrariesTest {
     private static final Pattern OPTIONAL = Pattern.compile(
             "actuator|spring-boot-health|micrometer-(core|jakarta|registry)|prometheus|jackson|spring-tx|shedlock|kotlin"
-                    + "|spring-integration|reactor|reactive-streams|lettuce|redis-store|spring-(orm|jdbc|data|modulith)");
+                    + "|spring-integration|reactor|reactive-streams|lettuce|redis-store|spring-(orm|jdbc|data|modulith)"
+                    + "|spring-boot-(cache|data|hibernate|jdbc|jpa|micrometer|netty|persistence|sql|transaction)|spring-aspects");
 
     /** Is loaded from that class path. */
     @EnableAutoConfiguration
@@ -100,7 +101,7 @@ class FewLibrariesTest {
     @Test
     void locksAndListenersWorkAndJsonNamesItsRemedy() throws Exception {
         assertEquals(
-                "hello under mails; JSON needs Jackson: add spring-boot-starter-json, or define a Codecs bean",
+                "hello under mails; JSON needs Jackson 3: add spring-boot-starter-jackson, or define a Codecs bean",
                 run(App.class));
     }
 

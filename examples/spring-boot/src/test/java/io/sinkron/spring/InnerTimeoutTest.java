@@ -44,7 +44,6 @@ import reactor.core.publisher.Mono;
  * end. {@code CoroutinesIT} has a real database.
  */
 @Tag("slow")
-@Tag("boot4")
 class InnerTimeoutTest {
     private static final List<Connection> CONNECTIONS = new CopyOnWriteArrayList<>();
     private static final Manager MANAGER = new Manager();

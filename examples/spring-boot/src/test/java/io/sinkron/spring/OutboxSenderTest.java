@@ -72,7 +72,6 @@ import org.springframework.transaction.support.TransactionTemplate;
 
 /** Runs the {@link OutboxSender} and the manual's bean with Hibernate, PostgreSQL and a pool without auto-commit. */
 @Tag("slow")
-@Tag("boot4")
 @Timeout(180)
 class OutboxSenderTest {
     private static HikariDataSource pool;

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.springframework.beans.BeanUtils;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.hibernate.autoconfigure.HibernateJpaAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -61,11 +62,7 @@ class OutboxTest {
         QUEUE_SENDER
     }
 
-    @EnableAutoConfiguration(
-            excludeName = {
-                "org.springframework.boot.autoconfigure.orm.jpa.HibernateJpaAutoConfiguration",
-                "org.springframework.boot.autoconfigure.integration.IntegrationAutoConfiguration"
-            })
+    @EnableAutoConfiguration(exclude = HibernateJpaAutoConfiguration.class)
     public static class Shop {
         private static final Story STORY = Story.valueOf(System.getProperty("story"));
         private static final CountDownLatch RUSH_IS_OVER = new CountDownLatch(STORY == Story.RUSH ? RUSH : 0);

@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.sinkron.Sinkron;
 import io.sinkron.redis.RedisOptions;
 import io.sinkron.spring.cache.CacheSetup;
@@ -22,6 +20,8 @@ import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.boot.context.properties.source.MapConfigurationPropertySource;
 import org.springframework.core.env.StandardEnvironment;
 import org.springframework.util.ReflectionUtils;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
 
 /** The defaults that an IDE shows are the real ones. */
 class PropertyDefaultsTest {
@@ -29,11 +29,11 @@ class PropertyDefaultsTest {
     void settingAPropertyToItsDocumentedDefaultChangesNothing() throws Exception {
         File metadata = new File("target/classes/META-INF/spring-configuration-metadata.json");
         List<Object> unset = effectOf(Map.of());
-        for (JsonNode property : new ObjectMapper().readTree(metadata).get("properties")) {
-            String name = property.get("name").asText();
+        for (JsonNode property : new JsonMapper().readTree(metadata).get("properties")) {
+            String name = property.get("name").asString();
             if (property.path("defaultValue").isValueNode()) {
                 Map<String, Object> set =
-                        new HashMap<>(Map.of(name, property.get("defaultValue").asText()));
+                        new HashMap<>(Map.of(name, property.get("defaultValue").asString()));
                 if (name.equals("sinkron.cache-capacity.entries")) {
                     set.put(
                             "sinkron.cache-capacity.size",
@@ -41,7 +41,7 @@ class PropertyDefaultsTest {
                 }
                 assertEquals(unset, effectOf(set), name);
             } else {
-                String description = property.get("description").asText();
+                String description = property.get("description").asString();
                 assertTrue(description.contains("default") || description.contains("Required"), name);
             }
         }

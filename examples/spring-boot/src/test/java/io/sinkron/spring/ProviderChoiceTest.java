@@ -24,6 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.beans.factory.UnsatisfiedDependencyException;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.boot.cache.autoconfigure.JCacheManagerCustomizer;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
@@ -38,7 +39,6 @@ import org.springframework.test.context.bean.override.convention.TestBean;
 /** Which application gets which cache manager, and what the log tells it. */
 @Timeout(120)
 @Tag("slow")
-@Tag("boot4")
 class ProviderChoiceTest {
     private static final String TYPE = "spring.cache.type=sinkron";
 
@@ -181,7 +181,7 @@ class ProviderChoiceTest {
             case "spec" -> "spring.cache.caffeine.spec=maximumSize=100";
             case "builder" -> AddedStarterTest.Expiry.class;
             case "cache-defaults" -> "sinkron.cache-defaults.time-to-live=1h";
-            case "customizer" -> AddedStarterTest.customizer("JCacheManagerCustomizer", Object.class, manager -> {});
+            case "customizer" -> (JCacheManagerCustomizer) _ -> {};
             case "node-customizer" -> (SinkronCustomizer) builder -> {};
             case "time-to-live" -> "spring.cache.redis.time-to-live=1h";
             case "key-prefix" -> "spring.cache.redis.key-prefix=shop:";

@@ -253,15 +253,14 @@ class QueueListenerTest {
     }
 
     @Test
-    void listenersCanStartLaterAndUseVirtualThreadsWhereTheJdkHasThem() throws InterruptedException {
+    void listenersCanStartLaterAndUseVirtualThreads() throws InterruptedException {
         try (var other = Apps.start(
                 node, Mailer.class, "spring.threads.virtual.enabled=true", "sinkron.listeners.auto-startup=false")) {
             Lifecycle listener = other.getBean(QueueListenerRegistry.class).get("queueListenerTest.Mailer.mail");
             assertFalse(listener.isRunning());
             listener.start();
             other.getBean(QueueSender.class).send("mails", "hello");
-            assertEquals(
-                    Runtime.version().feature() >= 21, SEEN.take().toString().startsWith("VirtualThread"));
+            assertTrue(SEEN.take().toString().startsWith("VirtualThread"));
         }
     }
 

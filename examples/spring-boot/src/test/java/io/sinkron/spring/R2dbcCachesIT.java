@@ -7,8 +7,7 @@ import java.io.File;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.api.Test;
 
 /** Runs {@code CachedBalances.kt} of {@code src/it/bank} with R2DBC and PostgreSQL. The balance goes from 100 to 200. */
 @Tag("slow")
@@ -22,10 +21,9 @@ class R2dbcCachesIT {
             STYLE, old snapshot: [100], then null in the cache
             """;
 
-    @ParameterizedTest
-    @ValueSource(ints = {3, 4})
-    void onlyATransactionSeesItsChangesBeforeTheCommit(int boot) throws Exception {
-        Path built = Path.of("target", "boot" + boot, "bank", "target");
+    @Test
+    void onlyATransactionSeesItsChangesBeforeTheCommit() throws Exception {
+        Path built = Path.of("target", "it", "bank", "target");
         String url = Postgres.database().url();
         try (Child app = Child.java(
                 "-Dr2dbc.url=" + url.replaceFirst("jdbc:postgresql://(.*)\\?.*", "r2dbc:postgresql://test@$1"),

@@ -204,7 +204,6 @@ class ReactiveJobTest {
 
     @Test
     @Tag("slow")
-    @Tag("boot4")
     void untilDoneCallsTheMethodAgainAndASuccessClearsTheFinding() {
         AtomicInteger calls = new AtomicInteger();
         Sinks.Empty<Void> end = Sinks.empty();
@@ -253,7 +252,6 @@ class ReactiveJobTest {
 
     @Test
     @Tag("slow")
-    @Tag("boot4")
     void springCancelsAJobAtTheShutdownAndWithoutUntilDoneItsTickIsLost() {
         var app = start(() -> runs.around(Mono.never()), Scheduling.class, AtStart.class);
         Apps.await("it runs", () -> runs.running.get() == 1);

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three members and a client from the shop's fat jars, under both lines of Spring Boot, with its own profiles. */
+/** Three members and a client from the shop's fat jar, with its own profiles. */
 @Tag("slow")
 class ShopClusterIT {
     @TempDir
@@ -44,10 +44,10 @@ class ShopClusterIT {
         all.forEach(Child::close);
     }
 
-    private Child start(int boot, String... properties) throws IOException {
+    private Child start(String... properties) throws IOException {
         List<String> arguments = new ArrayList<>(List.of(
                 "-cp",
-                ShopIT.jar(boot),
+                ShopIT.JAR,
                 "-Dloader.path=target/test-classes",
                 "-Dloader.main=" + ShopInstance.class.getName(),
                 "org.springframework.boot.loader.launch.PropertiesLauncher",
@@ -68,7 +68,6 @@ class ShopClusterIT {
 
     private Child member(int number) throws IOException {
         return start(
-                3 + number % 2,
                 "--spring.profiles.active=members",
                 "--HOSTNAME=shop-" + number,
                 "--sinkron.members=shop-0=%s,shop-1=%s,shop-2=%s".formatted(addresses.toArray()),
@@ -122,7 +121,7 @@ class ShopClusterIT {
         Child killed = member(0);
         Child stopped = member(1);
         member(2);
-        Child client = start(4, "--spring.profiles.active=client", "--sinkron.servers=" + String.join(",", addresses));
+        Child client = start("--spring.profiles.active=client", "--sinkron.servers=" + String.join(",", addresses));
         running.forEach(instance -> instance.await("READY"));
         assertEquals("client", client.await("READY"));
         trade();

@@ -2,7 +2,6 @@ package io.sinkron.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.FreePorts;
 import java.io.IOException;
@@ -13,12 +12,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the fat jars of {@code src/it/shop}, which the build has made under both lines of Spring Boot. */
+/** Runs the fat jar of {@code src/it/shop}. */
 @Tag("slow")
 class ShopIT {
-    static String jar(int boot) {
-        return Path.of("target", "boot" + boot, "shop", "target", "shop.jar").toString();
-    }
+    static final String JAR =
+            Path.of("target", "it", "shop", "target", "shop.jar").toString();
 
     static Child redis(String port, Path directory) {
         try {
@@ -39,43 +37,38 @@ class ShopIT {
 
     @Test
     void aJarWithoutAClusterIsRefusedEvenWithinItsProject() throws Exception {
-        for (int boot : List.of(3, 4)) {
-            try (Child shop = Child.java("-jar", jar(boot))) {
-                assertEquals(1, shop.exitStatus(), shop::toString);
-                shop.await("sinkron.allow-single-node=true");
-            }
+        try (Child shop = Child.java("-jar", JAR)) {
+            assertEquals(1, shop.exitStatus(), shop::toString);
+            shop.await("sinkron.allow-single-node=true");
         }
     }
 
     @Test
-    void theShopPassesUnderBothLinesWithAndWithoutRedis(@TempDir Path directory) throws Exception {
+    void theShopPassesWithAndWithoutRedis(@TempDir Path directory) throws Exception {
         String port = String.valueOf(FreePorts.next());
         try (Child redis = redis(port, directory)) {
             Apps.await("Redis serves", () -> redis.toString().contains("Ready to accept"));
-            for (int boot : List.of(3, 4)) {
-                try (Child plain = Child.java(
-                                "-jar",
-                                jar(boot),
-                                "--spring.profiles.active=single",
-                                "--sinkron.data-directory=" + directory.resolve("plain" + boot));
-                        Child stored = Child.java(
-                                "-jar",
-                                jar(boot),
-                                "--spring.profiles.active=single",
-                                "--sinkron.data-directory=" + directory.resolve("stored" + boot),
-                                "--sinkron.redis.uri=redis://127.0.0.1:" + port,
-                                "--sinkron.redis.prefix=boot" + boot)) {
-                    for (Child shop : List.of(plain, stored)) {
-                        assertEquals(0, shop.exitStatus(), shop::toString);
-                        shop.await("PASS");
-                        assertTrue(shop.toString().contains("(v" + boot + "."), shop::toString);
-                        assertFalse(shop.toString().contains(" ERROR "), shop::toString);
-                        shop.assertNoStarterWarning();
-                    }
+            try (Child plain = Child.java(
+                            "-jar",
+                            JAR,
+                            "--spring.profiles.active=single",
+                            "--sinkron.data-directory=" + directory.resolve("plain"));
+                    Child stored = Child.java(
+                            "-jar",
+                            JAR,
+                            "--spring.profiles.active=single",
+                            "--sinkron.data-directory=" + directory.resolve("stored"),
+                            "--sinkron.redis.uri=redis://127.0.0.1:" + port,
+                            "--sinkron.redis.prefix=tenant")) {
+                for (Child shop : List.of(plain, stored)) {
+                    assertEquals(0, shop.exitStatus(), shop::toString);
+                    shop.await("PASS");
+                    assertFalse(shop.toString().contains(" ERROR "), shop::toString);
+                    shop.assertNoStarterWarning();
                 }
-                try (Child keys = new Child(List.of("redis-cli", "-p", port, "keys", "boot" + boot + ":*orders*"))) {
-                    keys.await("boot" + boot);
-                }
+            }
+            try (Child keys = new Child(List.of("redis-cli", "-p", port, "keys", "tenant:*orders*"))) {
+                keys.await("tenant");
             }
         }
     }

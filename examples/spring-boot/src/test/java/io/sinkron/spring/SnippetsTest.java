@@ -32,6 +32,7 @@ import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.io.ByteArrayResource;
 import org.springframework.test.context.TestContextManager;
 import org.springframework.test.util.ReflectionTestUtils;
+import tools.jackson.databind.json.JsonMapper;
 
 /** Compiles the beans in the README and the manual, and starts each bean and each block of properties. */
 @Tag("slow")
@@ -123,11 +124,9 @@ class SnippetsTest {
     void theMetadataDescribesEveryProperty() throws IOException {
         Path file = Path.of("target/classes/META-INF/spring-configuration-metadata.json");
         Set<String> names = new HashSet<>();
-        for (var property : new com.fasterxml.jackson.databind.ObjectMapper()
-                .readTree(file.toFile())
-                .get("properties")) {
+        for (var property : new JsonMapper().readTree(file.toFile()).get("properties")) {
             assertTrue(property.has("description"), property::toString);
-            names.add(property.get("name").asText());
+            names.add(property.get("name").asString());
         }
         assertTrue(names.containsAll(
                 List.of("sinkron.members", "sinkron.redis.uri", "sinkron.tls.key", "sinkron.caches")));

@@ -37,9 +37,9 @@ class SpringPageTest {
 
     /** The file names of libraries that the starter brings. Optional ones and those for tests are left out. */
     private static final Pattern OF_THE_STARTER = Pattern.compile("classes|(sinkron-[a-z-]+|netty-.+|jackson-.+"
-            + "|spring-(boot|boot-autoconfigure|core|jcl|beans|aop|context|expression|messaging)"
+            + "|spring-(boot|boot-autoconfigure|boot-jackson|core|beans|aop|context|expression|messaging)"
             + "|micrometer-(observation|commons)|lettuce-core|reactor-core|reactive-streams|slf4j-api|logback-.+"
-            + "|jspecify)-\\d[^-]*(-SNAPSHOT)?\\.jar");
+            + "|commons-logging|jspecify)-\\d[^-]*(-SNAPSHOT)?\\.jar");
 
     @EnableTransactionManagement(proxyTargetClass = true)
     static class Transactions {}

@@ -200,7 +200,6 @@ class SyncLoadsTest {
 
     @Test
     @Tag("slow")
-    @Tag("boot4")
     void aTransactionMayWaitForACallerThatWaitsForItsCommit() {
         apps.inTransaction(() -> {
             first.rate(id, () -> "uncommitted");
@@ -262,7 +261,6 @@ class SyncLoadsTest {
     /** The loaders of other coherent caches are interrupted after 10 seconds by default. */
     @Test
     @Tag("slow")
-    @Tag("boot4")
     void withoutALoadTimeoutASlowMethodRunsToItsEndAndOnce() {
         CompletableFuture<CompletableFuture<String>> waiting = new CompletableFuture<>();
         assertEquals("report", first.report(id, () -> {

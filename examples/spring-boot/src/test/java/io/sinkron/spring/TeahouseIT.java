@@ -2,7 +2,6 @@ package io.sinkron.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.FreePorts;
 import java.io.File;
@@ -10,21 +9,18 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.util.FileSystemUtils;
 
-/** Runs the Kotlin application of {@code src/it/teahouse}, which the build has made under both lines of Spring Boot. */
+/** Runs the Kotlin application of {@code src/it/teahouse}. */
 @Tag("slow")
 class TeahouseIT {
     private static final int STARTS = 3;
 
-    @ParameterizedTest
-    @ValueSource(ints = {3, 4})
-    void devToolsRestartsAMemberWithItsPortAndDiskAndAllServicesWork(int boot, @TempDir Path directory)
-            throws IOException {
-        Path built = Path.of("target", "boot" + boot, "teahouse", "target");
+    @Test
+    void devToolsRestartsAMemberWithItsPortAndDiskAndAllServicesWork(@TempDir Path directory) throws IOException {
+        Path built = Path.of("target", "it", "teahouse", "target");
         Path classes = directory.resolve("classes");
         FileSystemUtils.copyRecursively(built.resolve("classes"), classes);
         try (Child app = Child.java(
@@ -43,7 +39,6 @@ class TeahouseIT {
                     Files.writeString(classes.resolve("change-" + start + ".properties"), "");
                 }
             }
-            assertTrue(app.toString().contains("(v" + boot + "."), app::toString);
             assertFalse(app.toString().contains(" ERROR "), app::toString);
             app.assertNoStarterWarning();
         }

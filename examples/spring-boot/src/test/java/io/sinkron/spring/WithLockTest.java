@@ -247,7 +247,7 @@ class WithLockTest {
 
     @Test
     void springIntegrationsRegistryIsReentrantAndThrowsAfterALoss() throws Exception {
-        LockRegistry registry = app.getBean(LockRegistry.class);
+        LockRegistry<?> registry = app.getBean(LockRegistry.class);
         Lock lock = registry.obtain("account/7");
         assertTrue(lock.tryLock(60, TimeUnit.SECONDS));
         registry.executeLocked("account/7", () -> assertTrue(isHeld()));

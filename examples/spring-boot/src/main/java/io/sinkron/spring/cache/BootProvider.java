@@ -36,32 +36,27 @@ import org.springframework.util.ClassUtils;
  *
  * <p>Spring Boot skips its cache configuration when it sees Sinkron's manager. This class evaluates that configuration
  * in a separate bean registry, without creating any bean. The starter therefore needn't duplicate Spring Boot's rules,
- * or link to classes that differ between Spring Boot 3 and 4.
+ * or link to its cache module, which the application may lack.
  */
 @NullMarked
 final class BootProvider {
     static final String TYPE = "spring.cache.type";
 
-    private static final List<String> PACKAGES =
-            List.of("org.springframework.boot.autoconfigure.cache.", "org.springframework.boot.cache.autoconfigure.");
+    private static final String PACKAGE = "org.springframework.boot.cache.autoconfigure.";
+    private static final String ROOT = PACKAGE + "CacheAutoConfiguration";
 
     /** The providers whose connection may have other uses, and has no settings of caches. */
     private static final Set<String> CONNECTED = Set.of("redis", "couchbase");
 
     private final ConfigurableListableBeanFactory application;
     private final DefaultListableBeanFactory definitions;
-    private final String bootPackage;
     private final String manager;
     private final Class<?> configuration;
 
     private BootProvider(
-            ConfigurableListableBeanFactory application,
-            DefaultListableBeanFactory definitions,
-            String bootPackage,
-            String manager) {
+            ConfigurableListableBeanFactory application, DefaultListableBeanFactory definitions, String manager) {
         this.application = application;
         this.definitions = definitions;
-        this.bootPackage = bootPackage;
         this.manager = manager;
         this.configuration = load(declarer(definitions, manager));
     }
@@ -76,19 +71,15 @@ final class BootProvider {
         Set<String> considered = ConditionEvaluationReport.get(context.getBeanFactory())
                 .getConditionAndOutcomesBySource()
                 .keySet();
-        return PACKAGES.stream()
-                .filter(bootPackage -> considered.contains(bootPackage + "CacheAutoConfiguration"))
-                .findFirst()
-                .flatMap(bootPackage -> read(context, bootPackage));
+        return considered.contains(ROOT) ? read(context) : Optional.empty();
     }
 
-    private static Optional<BootProvider> read(ConfigurableApplicationContext context, String bootPackage) {
+    private static Optional<BootProvider> read(ConfigurableApplicationContext context) {
         ConfigurableListableBeanFactory application = context.getBeanFactory();
         ClassLoader loader = Objects.requireNonNull(application.getBeanClassLoader());
         DefaultListableBeanFactory definitions = new DefaultListableBeanFactory(application);
         definitions.setBeanClassLoader(loader);
-        String root = bootPackage + "CacheAutoConfiguration";
-        definitions.registerBeanDefinition(root, new RootBeanDefinition(ClassUtils.resolveClassName(root, loader)));
+        definitions.registerBeanDefinition(ROOT, new RootBeanDefinition(ClassUtils.resolveClassName(ROOT, loader)));
         ConfigurationClassPostProcessor reader = new ConfigurationClassPostProcessor();
         reader.setEnvironment(withoutType(context.getEnvironment()));
         reader.setResourceLoader(context);
@@ -96,7 +87,7 @@ final class BootProvider {
         reader.processConfigBeanDefinitions(definitions);
         return Stream.of(definitions.getBeanNamesForType(CacheManager.class, true, false))
                 .findFirst()
-                .map(manager -> new BootProvider(application, definitions, bootPackage, manager));
+                .map(manager -> new BootProvider(application, definitions, manager));
     }
 
     /**
@@ -134,7 +125,7 @@ final class BootProvider {
                 names.addAll(beans(parameter));
             }
         }
-        Class<?> customizer = load(bootPackage + "CacheManagerCustomizer");
+        Class<?> customizer = load(PACKAGE + "CacheManagerCustomizer");
         Class<?> managerClass = Objects.requireNonNull(definitions.getType(manager, false));
         for (String name : beans(ResolvableType.forRawClass(customizer))) {
             if (!isOfBoot(name)
@@ -168,7 +159,7 @@ final class BootProvider {
             boolean isUsed = definitions.containsBeanDefinition(method.getName());
             for (int i = 0; isUsed && i < method.getParameterCount(); i++) {
                 Class<?> type = method.getParameterTypes()[i];
-                if (type != ResourceLoader.class && !type.getName().startsWith(bootPackage)) {
+                if (type != ResourceLoader.class && !type.getName().startsWith(PACKAGE)) {
                     parameters.add(ResolvableType.forMethodParameter(method, i));
                 }
             }

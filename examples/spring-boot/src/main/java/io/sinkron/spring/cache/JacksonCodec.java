@@ -17,7 +17,7 @@ import org.springframework.util.Assert;
 import org.springframework.util.function.SingletonSupplier;
 
 /**
- * A codec for Jackson 2 or 3 that can determine whether its decoding is <i>pure</i>, which means that the result
+ * A codec for Jackson that can determine whether its decoding is <i>pure</i>, which means that the result
  * depends only on the bytes. Only then may a cache hit copy a {@link Template} instead of decoding the value again. An
  * application's own deserializer may depend on the caller, for example if it masks a field for some users.
  *
