@@ -19,8 +19,9 @@ import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
  */
 @NullMarked
 public final class CurrentLock {
-    private static final ThreadLocal<@Nullable CurrentLock> INNERMOST = new ThreadLocal<>();
+    private static final ScopedValue<@Nullable CurrentLock> INNERMOST = ScopedValue.newInstance();
 
+    private final Thread thread = Thread.currentThread();
     private final LockHandle handle;
     private final String owner;
     private final @Nullable CurrentLock outer;
@@ -42,7 +43,7 @@ public final class CurrentLock {
      * @throws IllegalStateException if no such method runs on this thread
      */
     public static LockHandle get() {
-        CurrentLock current = INNERMOST.get();
+        CurrentLock current = innermost();
         if (current == null) {
             throw new IllegalStateException("No @WithLock or @RunOnce method holds a lock on this thread."
                     + " Call the method through its bean: a call from within the same class acquires no lock."
@@ -56,7 +57,7 @@ public final class CurrentLock {
      * the thread itself is the owner.
      */
     static String owner() {
-        CurrentLock current = INNERMOST.get();
+        CurrentLock current = innermost();
         return current == null ? "" : current.owner;
     }
 
@@ -65,22 +66,13 @@ public final class CurrentLock {
      * unless the method has committed a transaction.
      */
     static @Nullable Object proceed(MethodInvocation call, LockHandle handle, String owner) throws Throwable {
-        CurrentLock current = new CurrentLock(handle, owner, INNERMOST.get());
-        INNERMOST.set(current);
-        try {
-            Object result = call.proceed();
-            // After a commit, an exception would make the caller repeat work that is done.
-            if (!current.hasCommitted) {
-                LostLocks.check(handle);
-            }
-            return result;
-        } finally {
-            if (current.outer == null) {
-                INNERMOST.remove();
-            } else {
-                INNERMOST.set(current.outer);
-            }
+        CurrentLock current = new CurrentLock(handle, owner, innermost());
+        Object result = ScopedValue.where(INNERMOST, current).call(call::proceed);
+        // After a commit, an exception would make the caller repeat work that is done.
+        if (!current.hasCommitted) {
+            LostLocks.check(handle);
         }
+        return result;
     }
 
     /**
@@ -88,20 +80,18 @@ public final class CurrentLock {
      * method that has subscribed to it, and must not mistake that method's lock for its own.
      */
     static @Nullable Object proceedWithoutLock(MethodInvocation call) throws Throwable {
-        CurrentLock hidden = INNERMOST.get();
-        INNERMOST.remove();
-        try {
-            // Spring's aspects look the invocation up in a thread-local variable, so it must be exposed on this thread.
-            return ExposeInvocationInterceptor.INSTANCE.invoke(call);
-        } finally {
-            if (hidden != null) {
-                INNERMOST.set(hidden);
-            }
-        }
+        // Spring's aspects look the invocation up in a thread-local variable, so it must be exposed on this thread.
+        return ScopedValue.where(INNERMOST, null).call(() -> ExposeInvocationInterceptor.INSTANCE.invoke(call));
+    }
+
+    /** Ignores a lock that a forked subtask has inherited. Subtasks with one owner wouldn't exclude each other. */
+    private static @Nullable CurrentLock innermost() {
+        CurrentLock current = INNERMOST.isBound() ? INNERMOST.get() : null;
+        return current != null && current.thread == Thread.currentThread() ? current : null;
     }
 
     static boolean isPresent() {
-        return INNERMOST.get() != null;
+        return innermost() != null;
     }
 
     /**
@@ -109,7 +99,7 @@ public final class CurrentLock {
      * that {@link #proceed} skips its final check.
      */
     static void beforeCommit() {
-        for (CurrentLock lock = INNERMOST.get(); lock != null; lock = lock.outer) {
+        for (CurrentLock lock = innermost(); lock != null; lock = lock.outer) {
             LostLocks.check(lock.handle);
             lock.hasCommitted = true;
         }
