@@ -13,22 +13,23 @@ import org.jspecify.annotations.NullMarked;
 public interface ClientDriver {
     /** Performs an effect. Effects must be performed in the order in which the machine returned them. */
     default void perform(NodeEffect effect) {
-        if (effect instanceof NodeEffect.Complete done) {
-            complete(done);
-        } else if (effect instanceof NodeEffect.OfConnection of) {
-            connection(of);
-        } else if (effect instanceof NodeEffect.Publish publish) {
-            publish(publish.event());
-        } else if (effect instanceof NodeEffect.OfFinding of) {
-            finding(of);
-        } else if (effect instanceof NodeEffect.Loss loss) {
-            lost(loss);
-        } else if (effect instanceof NodeEffect.Compute compute) {
-            compute(compute);
-        } else if (effect instanceof NodeEffect.Stop stop) {
-            stop(stop.reason());
-        } else {
-            throw new InvariantViolation("no rule for " + effect.getClass().getName());
+        switch (effect) {
+            case NodeEffect.Complete done -> complete(done);
+            case NodeEffect.OfConnection of -> connection(of);
+            case NodeEffect.Publish publish -> publish(publish.event());
+            case NodeEffect.OfFinding of -> finding(of);
+            case NodeEffect.Loss loss -> lost(loss);
+            case NodeEffect.Compute compute -> compute(compute);
+            case NodeEffect.Stop stop -> stop(stop.reason());
+            case NodeEffect.Send _,
+                    NodeEffect.Peers _,
+                    NodeEffect.Persist _,
+                    NodeEffect.ReadLog _,
+                    NodeEffect.CallStore _,
+                    NodeEffect.SendPiece _,
+                    NodeEffect.Offload _,
+                    NodeEffect.Outnumbered _ ->
+                throw new InvariantViolation("no rule for " + effect.getClass().getName());
         }
     }
 

@@ -16,24 +16,22 @@ import org.jspecify.annotations.NullMarked;
 public interface Driver extends ClientDriver {
     @Override
     default void perform(NodeEffect effect) {
-        if (effect instanceof NodeEffect.Send send) {
-            send(send.to(), send.message());
-        } else if (effect instanceof NodeEffect.Persist persist) {
-            persist(persist.write());
-        } else if (effect instanceof NodeEffect.CallStore call) {
-            callStore(call);
-        } else if (effect instanceof NodeEffect.ReadLog read) {
-            readLog(read.fetch());
-        } else if (effect instanceof NodeEffect.Offload work) {
-            offload(work.task());
-        } else if (effect instanceof NodeEffect.SendPiece send) {
-            sendPiece(send.piece());
-        } else if (effect instanceof NodeEffect.Peers peers) {
-            peers(peers);
-        } else if (effect instanceof NodeEffect.Outnumbered by) {
-            outnumbered(by.latest());
-        } else {
-            ClientDriver.super.perform(effect);
+        switch (effect) {
+            case NodeEffect.Send send -> send(send.to(), send.message());
+            case NodeEffect.Persist persist -> persist(persist.write());
+            case NodeEffect.CallStore call -> callStore(call);
+            case NodeEffect.ReadLog read -> readLog(read.fetch());
+            case NodeEffect.Offload work -> offload(work.task());
+            case NodeEffect.SendPiece send -> sendPiece(send.piece());
+            case NodeEffect.Peers peers -> peers(peers);
+            case NodeEffect.Outnumbered by -> outnumbered(by.latest());
+            case NodeEffect.OfConnection _,
+                    NodeEffect.Compute _,
+                    NodeEffect.Complete _,
+                    NodeEffect.Loss _,
+                    NodeEffect.Stop _,
+                    NodeEffect.OfFinding _,
+                    NodeEffect.Publish _ -> ClientDriver.super.perform(effect);
         }
     }
 

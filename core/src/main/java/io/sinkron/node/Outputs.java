@@ -109,20 +109,25 @@ public final class Outputs {
 
     /** Performs an effect that the caches of members and clients have in common. */
     public void perform(CacheEffect effect) {
-        if (effect instanceof CacheEffect.Complete done) {
-            complete(done.call(), done.answer());
-        } else if (effect instanceof CacheEffect.Compute compute) {
-            progress.ifPresent(watcher -> watcher.computes(compute.call()));
-            add(new NodeEffect.Compute(
-                    compute.call(), compute.run(), compute.function(), compute.present(), compute.clusterMillis()));
-        } else if (effect instanceof CacheEffect.Report report) {
-            happened(report.finding());
-        } else if (effect instanceof CacheEffect.Invalidated line) {
-            publish(new NodeEvent.LineInvalidated(line.key()));
-        } else if (effect instanceof CacheEffect.Changed change) {
-            publish(new NodeEvent.KeyChanged(change.key(), change.version(), change.kind(), change.evicted()));
-        } else {
-            throw new InvariantViolation("no rule for " + effect.getClass().getName());
+        switch (effect) {
+            case CacheEffect.Complete done -> complete(done.call(), done.answer());
+            case CacheEffect.Compute compute -> {
+                progress.ifPresent(watcher -> watcher.computes(compute.call()));
+                add(new NodeEffect.Compute(
+                        compute.call(), compute.run(), compute.function(), compute.present(), compute.clusterMillis()));
+            }
+            case CacheEffect.Report report -> happened(report.finding());
+            case CacheEffect.Invalidated line -> publish(new NodeEvent.LineInvalidated(line.key()));
+            case CacheEffect.Changed change ->
+                publish(new NodeEvent.KeyChanged(change.key(), change.version(), change.kind(), change.evicted()));
+            case CacheEffect.Send _,
+                    CacheEffect.Memory _,
+                    CacheEffect.ToClient _,
+                    CacheEffect.ToMember _,
+                    CacheEffect.Installed _,
+                    CacheEffect.AuditFinding _,
+                    CacheEffect.SettledAt _ ->
+                throw new InvariantViolation("no rule for " + effect.getClass().getName());
         }
     }
 

@@ -103,46 +103,46 @@ final class AnswerCheck {
 
     private static boolean fits(long epoch, QueueOp operation, @Nullable QueueAnswer answer) {
         boolean creates = operation instanceof QueueOp.Enqueue || operation instanceof QueueOp.Configure;
-        if (answer instanceof QueueAnswer.Enqueued enqueued) {
-            return operation instanceof QueueOp.Enqueue enqueue
-                    && enqueued.items().size() == enqueue.messages().size()
-                    && enqueued.items().stream().allMatch(item -> item.id() != null);
-        } else if (answer instanceof QueueAnswer.Received received) {
-            return operation instanceof QueueOp.Receive receive && areComplete(received.deliveries(), receive.max());
-        } else if (answer instanceof QueueAnswer.Peeked peeked) {
-            return operation instanceof QueueOp.Peek peek && areComplete(peeked.messages(), peek.limit());
-        } else if (answer instanceof QueueAnswer.Moves moves) {
-            return operation instanceof QueueOp.TakeMoves
-                    && moves.moves().stream()
-                            .allMatch(move -> move.id() != null && move.to() != null && move.message() != null);
-        } else if (answer instanceof QueueAnswer.Claimed claimed) {
-            return operation instanceof QueueOp.Claim && claimed.epoch() == epoch;
-        } else if (answer instanceof QueueAnswer.Counted counted) {
-            return operation instanceof QueueOp.Stats && isComplete(counted);
-        } else if (answer instanceof QueueAnswer.Configured configured) {
-            return operation instanceof QueueOp.Configure && configured.settings() != null;
-        } else if (answer instanceof QueueAnswer.Done) {
-            return operation instanceof QueueOp.Drop
-                    || operation instanceof QueueOp.Pause
-                    || operation instanceof QueueOp.ForgetMoves
-                    || operation instanceof QueueOp.Settle
-                    || (operation instanceof QueueOp.Configure configure && configure.isOnlyIfAbsent());
-        } else if (answer instanceof QueueAnswer.NoSuchQueue unknown) {
-            return unknown.queue() != null
-                    && !(creates || operation instanceof QueueOp.Claim || operation instanceof QueueOp.Receive);
-        } else if (answer instanceof QueueAnswer.IdempotencyMismatch mismatch) {
-            return operation instanceof QueueOp.Enqueue && mismatch.key() != null;
-        }
-        return answer instanceof QueueAnswer.StaleEpoch
-                || (answer instanceof QueueAnswer.QueueFull && creates)
-                || (answer instanceof QueueAnswer.Acked && operation instanceof QueueOp.Ack)
-                || (answer instanceof QueueAnswer.Extended && operation instanceof QueueOp.Extend)
-                || (answer instanceof QueueAnswer.Swept && operation instanceof QueueOp.Sweep)
-                || (answer instanceof QueueAnswer.Redriven && operation instanceof QueueOp.Redrive)
-                || (answer instanceof QueueAnswer.Returned
-                        && (operation instanceof QueueOp.Nack || operation instanceof QueueOp.ReturnConsumer))
-                || (answer instanceof QueueAnswer.Purged
-                        && (operation instanceof QueueOp.Purge || operation instanceof QueueOp.Reschedule));
+        return switch (answer) {
+            case QueueAnswer.Enqueued enqueued ->
+                operation instanceof QueueOp.Enqueue enqueue
+                        && enqueued.items().size() == enqueue.messages().size()
+                        && enqueued.items().stream().allMatch(item -> item.id() != null);
+            case QueueAnswer.Received received ->
+                operation instanceof QueueOp.Receive receive && areComplete(received.deliveries(), receive.max());
+            case QueueAnswer.Peeked peeked ->
+                operation instanceof QueueOp.Peek peek && areComplete(peeked.messages(), peek.limit());
+            case QueueAnswer.Moves moves ->
+                operation instanceof QueueOp.TakeMoves
+                        && moves.moves().stream()
+                                .allMatch(move -> move.id() != null && move.to() != null && move.message() != null);
+            case QueueAnswer.Claimed claimed -> operation instanceof QueueOp.Claim && claimed.epoch() == epoch;
+            case QueueAnswer.Counted counted -> operation instanceof QueueOp.Stats && isComplete(counted);
+            case QueueAnswer.Configured configured ->
+                operation instanceof QueueOp.Configure && configured.settings() != null;
+            case QueueAnswer.Done _ ->
+                operation instanceof QueueOp.Drop
+                        || operation instanceof QueueOp.Pause
+                        || operation instanceof QueueOp.ForgetMoves
+                        || operation instanceof QueueOp.Settle
+                        || (operation instanceof QueueOp.Configure configure && configure.isOnlyIfAbsent());
+            case QueueAnswer.NoSuchQueue unknown ->
+                unknown.queue() != null
+                        && !(creates || operation instanceof QueueOp.Claim || operation instanceof QueueOp.Receive);
+            case QueueAnswer.IdempotencyMismatch mismatch ->
+                operation instanceof QueueOp.Enqueue && mismatch.key() != null;
+            case QueueAnswer.StaleEpoch _ -> true;
+            case QueueAnswer.QueueFull _ -> creates;
+            case QueueAnswer.Acked _ -> operation instanceof QueueOp.Ack;
+            case QueueAnswer.Extended _ -> operation instanceof QueueOp.Extend;
+            case QueueAnswer.Swept _ -> operation instanceof QueueOp.Sweep;
+            case QueueAnswer.Redriven _ -> operation instanceof QueueOp.Redrive;
+            case QueueAnswer.Returned _ ->
+                operation instanceof QueueOp.Nack || operation instanceof QueueOp.ReturnConsumer;
+            case QueueAnswer.Purged _ -> operation instanceof QueueOp.Purge || operation instanceof QueueOp.Reschedule;
+            case QueueAnswer.StateFull _ -> false;
+            case null -> false;
+        };
     }
 
     private static boolean isComplete(QueueAnswer.@Nullable Counted counted) {

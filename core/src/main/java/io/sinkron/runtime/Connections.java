@@ -109,22 +109,24 @@ final class Connections implements Connection.Listener {
         if (link == null) {
             return;
         }
-        if (effect instanceof NodeEffect.Tell tell) {
-            NodeId greeter = link.greeter;
-            if (tell.message() instanceof ClientMessage.Welcome && greeter != null) {
-                link.served = new ConnectedClient(greeter, link.connection.address());
+        switch (effect) {
+            case NodeEffect.Tell tell -> {
+                NodeId greeter = link.greeter;
+                if (tell.message() instanceof ClientMessage.Welcome && greeter != null) {
+                    link.served = new ConnectedClient(greeter, link.connection.address());
+                }
+                link.connection.send(tell.message());
+                if (!link.isUnflushed) {
+                    link.isUnflushed = true;
+                    unflushed.add(link);
+                }
             }
-            link.connection.send(tell.message());
-            if (!link.isUnflushed) {
-                link.isUnflushed = true;
-                unflushed.add(link);
+            case NodeEffect.Disconnect end -> {
+                byNumber.remove(link.number);
+                link.served = null;
+                link.connection.close(end.reason());
             }
-        } else if (effect instanceof NodeEffect.Disconnect end) {
-            byNumber.remove(link.number);
-            link.served = null;
-            link.connection.close(end.reason());
-        } else {
-            throw new InvariantViolation("no rule for " + effect);
+            case NodeEffect.Connect _ -> throw new InvariantViolation("no rule for " + effect);
         }
     }
 

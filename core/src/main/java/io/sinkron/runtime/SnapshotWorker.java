@@ -58,13 +58,10 @@ final class SnapshotWorker implements Runnable {
     public void run() {
         try {
             while (!isStopped) {
-                SnapshotTask task = tasks.take();
-                if (task instanceof SnapshotTask.Restore restore) {
-                    report(restored(restore));
-                } else if (task instanceof SnapshotTask.Step step) {
-                    intake.perform(step.step()).ifPresent(outcome -> report(new SnapshotResult.Written(outcome)));
-                } else {
-                    throw new IllegalArgumentException("unknown task " + task);
+                switch (tasks.take()) {
+                    case SnapshotTask.Restore restore -> report(restored(restore));
+                    case SnapshotTask.Step step ->
+                        intake.perform(step.step()).ifPresent(outcome -> report(new SnapshotResult.Written(outcome)));
                 }
             }
         } catch (InterruptedException e) {

@@ -92,52 +92,29 @@ public final class Refusals {
             // This node's own refusal, compared by identity; one of another node arrives as an equal object.
             return new UnavailableException(new Refusal.Closed());
         }
-        if (refusal instanceof LockAnswer.Deadlock deadlock) {
-            return new DeadlockException(deadlock, deadlock.cycle());
-        }
-        if (refusal instanceof LockAnswer.LockTimeout timeout) {
-            return new LockTimeoutException(
-                    refusal, labelledHolders(timeout), Duration.ofMillis(timeout.waitedMillis()));
-        }
-        if (refusal instanceof LockAnswer.TooMany full) {
-            return new UnavailableException(new Refusal.Overloaded(full.limit(), full.maximum()));
-        }
-        if (refusal instanceof LockAnswer.NotHolder) {
-            return new NotHolderException(refusal);
-        }
-        if (refusal instanceof LockAnswer.SessionExpired) {
-            return new SessionExpiredException(refusal);
-        }
-        if (refusal instanceof QueueAnswer.NoSuchQueue) {
-            return new NoSuchQueueException(refusal);
-        }
-        if (refusal instanceof Refusal.StateFull) {
-            return new StateFullException(refusal);
-        }
-        if (refusal instanceof QueueAnswer.QueueFull || refusal instanceof QueueAnswer.StateFull) {
-            return new QueueFullException(refusal);
-        }
-        if (refusal instanceof CacheAnswer.VersionMismatch mismatch) {
-            return new VersionMismatchException(refusal, mismatch.version());
-        }
-        if (refusal instanceof CacheAnswer.ComputeFailed failed) {
+        return switch (refusal) {
+            case LockAnswer.Deadlock deadlock -> new DeadlockException(deadlock, deadlock.cycle());
+            case LockAnswer.LockTimeout timeout ->
+                new LockTimeoutException(refusal, labelledHolders(timeout), Duration.ofMillis(timeout.waitedMillis()));
+            case LockAnswer.TooMany full ->
+                new UnavailableException(new Refusal.Overloaded(full.limit(), full.maximum()));
+            case LockAnswer.NotHolder _ -> new NotHolderException(refusal);
+            case LockAnswer.SessionExpired _ -> new SessionExpiredException(refusal);
+            case QueueAnswer.NoSuchQueue _ -> new NoSuchQueueException(refusal);
+            case Refusal.StateFull _ -> new StateFullException(refusal);
+            case QueueAnswer.QueueFull _, QueueAnswer.StateFull _ -> new QueueFullException(refusal);
+            case CacheAnswer.VersionMismatch mismatch -> new VersionMismatchException(refusal, mismatch.version());
             // A refusal by a codec or a limit is reported as for any other write; a failure that the function has met
-            // elsewhere says
-            // nothing of this call.
-            return failed.cause() instanceof CodecException || failed.cause() instanceof BadRequestException
-                    ? (RuntimeException) failed.cause()
-                    : new ComputeFailedException(refusal, failed.cause());
-        }
-        if (refusal instanceof ClusterAnswer.ChangeInProgress) {
-            return new ChangeInProgressException(refusal);
-        }
-        if (refusal instanceof ClusterAnswer.NoSuchMember) {
-            return new NoSuchMemberException(refusal);
-        }
-        if (refusal instanceof Refusal.BadRequest bad) {
-            return new BadRequestException(bad);
-        }
-        return byCode(refusal);
+            // elsewhere says nothing of this call.
+            case CacheAnswer.ComputeFailed failed ->
+                failed.cause() instanceof CodecException || failed.cause() instanceof BadRequestException
+                        ? (RuntimeException) failed.cause()
+                        : new ComputeFailedException(refusal, failed.cause());
+            case ClusterAnswer.ChangeInProgress _ -> new ChangeInProgressException(refusal);
+            case ClusterAnswer.NoSuchMember _ -> new NoSuchMemberException(refusal);
+            case Refusal.BadRequest bad -> new BadRequestException(bad);
+            default -> byCode(refusal);
+        };
     }
 
     private static SinkronException byCode(Refusal refusal) {

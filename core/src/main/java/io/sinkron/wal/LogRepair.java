@@ -148,14 +148,10 @@ public final class LogRepair {
             }
             setMark();
             for (RepairPlan.Step step : plan.steps()) {
-                if (step instanceof RepairPlan.Cut cut) {
-                    copy(cut.file(), cut.copy());
-                } else if (step instanceof RepairPlan.SetAside aside) {
-                    disk.rename(aside.file(), aside.copy());
-                } else if (step instanceof RepairPlan.NewServer server) {
-                    writeIdentity(server);
-                } else {
-                    throw new IllegalStateException("internal error: unknown repair step " + step);
+                switch (step) {
+                    case RepairPlan.Cut cut -> copy(cut.file(), cut.copy());
+                    case RepairPlan.SetAside aside -> disk.rename(aside.file(), aside.copy());
+                    case RepairPlan.NewServer server -> writeIdentity(server);
                 }
             }
             disk.forceDirectory();

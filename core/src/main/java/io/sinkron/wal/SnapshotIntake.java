@@ -63,18 +63,20 @@ public final class SnapshotIntake {
             snapshot = new Open(store.newSnapshot());
             open.put(file, snapshot);
         }
-        if (step instanceof SnapshotStep.Append append) {
-            snapshot.sink.append(append.piece());
-            snapshot.bytes += append.piece().size();
-            return new Outcome.Written(file, snapshot.bytes);
-        }
-        if (step instanceof SnapshotStep.Finish end) {
-            Outcome finished = new Outcome.Finished(
-                    file, snapshot.sink.finish(end.index(), end.term(), end.stampMillis(), end.config()));
-            open.remove(file);
-            return finished;
-        }
-        throw new IllegalArgumentException("unknown step " + step);
+        return switch (step) {
+            case SnapshotStep.Append append -> {
+                snapshot.sink.append(append.piece());
+                snapshot.bytes += append.piece().size();
+                yield new Outcome.Written(file, snapshot.bytes);
+            }
+            case SnapshotStep.Finish end -> {
+                Outcome finished = new Outcome.Finished(
+                        file, snapshot.sink.finish(end.index(), end.term(), end.stampMillis(), end.config()));
+                open.remove(file);
+                yield finished;
+            }
+            case SnapshotStep.Discard _ -> throw new IllegalArgumentException("unknown step " + step);
+        };
     }
 
     private void discard(long file) {

@@ -102,72 +102,59 @@ public final class CacheWire {
 
     /** Writes the type and the message. */
     public static void write(WireWriter out, CacheMessage message) {
-        if (message instanceof BusRd m) {
-            head(out, BUS_RD, m).varint(m.request());
-        } else if (message instanceof BusRdX m) {
-            head(out, BUS_RDX, m).varint(m.request());
-        } else if (message instanceof BusUpgr m) {
-            head(out, BUS_UPGR, m).varint(m.request());
-        } else if (message instanceof Snoop m) {
-            head(out, SNOOP, m).varint(m.txn()).bool(m.exclusive());
-        } else if (message instanceof SnoopResponse m) {
-            head(out, SNOOP_RESPONSE, m).varint(m.txn()).bool(m.keptShared()).bool(m.backedUp());
-            writeOptional(out, m.dirty());
-        } else if (message instanceof Grant m) {
-            head(out, GRANT, m)
-                    .varint(m.request())
-                    .varint(m.txn())
-                    .u8(m.permission().ordinal());
-            m.data().ifPresent(data -> writeValue(out.bool(m.stored()), data));
-        } else if (message instanceof GrantAck m) {
-            head(out, GRANT_ACK, m).varint(m.txn()).bool(m.accepted());
-        } else if (message instanceof WriteBack m) {
-            writeValue(head(out, WRITE_BACK, m), m.value());
-        } else if (message instanceof WriteBackAck m) {
-            head(out, WRITE_BACK_ACK, m).varint(m.version());
-        } else {
-            writeAside(out, message);
-        }
-    }
-
-    private static void writeAside(WireWriter out, CacheMessage message) {
-        if (message instanceof Backup m) {
-            writeValue(head(out, BACKUP, m), m.value());
-        } else if (message instanceof BackupAck m) {
-            head(out, BACKUP_ACK, m).varint(m.version());
-        } else if (message instanceof BackupRelease m) {
-            head(out, BACKUP_RELEASE, m).varint(m.version());
-        } else if (message instanceof BackupQuery m) {
-            head(out, BACKUP_QUERY, m).varint(m.version());
-        } else if (message instanceof StateQuery m) {
-            head(out, STATE_QUERY, m).varint(m.query());
-        } else if (message instanceof StateReply m) {
-            head(out, STATE_REPLY, m).varint(m.query()).u8(m.state().ordinal());
-        } else if (message instanceof AuditQuery m) {
-            head(out, AUDIT_QUERY, m).varint(m.audit());
-        } else if (message instanceof AuditReply m) {
-            writeCopy(head(out, AUDIT_REPLY, m).varint(m.audit()), m.copy());
-        } else if (message instanceof Interest m) {
-            head(out, INTEREST, m).varint(m.generation()).count(m.regions().size());
-            m.regions().forEach(out::text);
-        } else if (message instanceof CacheMessage.Settle m) {
-            head(out, SETTLE, m).varint(m.round()).varint(m.version()).list(m.candidates(), WireWriter::bytes);
-        } else if (message instanceof CacheMessage.Settled m) {
-            head(out, SETTLED, m).varint(m.round()).varint(m.version()).list(m.used(), WireWriter::bytes);
-        } else if (message instanceof CacheMessage.ChangesSent m) {
-            head(out, CHANGES_SENT, m)
-                    .varint(m.generation())
-                    .varint(m.sequence())
-                    .varint(m.idleNanos());
-        } else {
-            Changed m = (Changed) message;
-            boolean isNumbered = m.sequence() > 0;
-            head(out, isNumbered ? NUMBERED_CHANGE : CHANGED, m)
-                    .varint(m.version())
-                    .u8(m.kind().ordinal())
-                    .varint(m.generation());
-            if (isNumbered) {
-                out.varint(m.sequence()).bool(m.evicted());
+        switch (message) {
+            case BusRd m -> head(out, BUS_RD, m).varint(m.request());
+            case BusRdX m -> head(out, BUS_RDX, m).varint(m.request());
+            case BusUpgr m -> head(out, BUS_UPGR, m).varint(m.request());
+            case Snoop m -> head(out, SNOOP, m).varint(m.txn()).bool(m.exclusive());
+            case SnoopResponse m -> {
+                head(out, SNOOP_RESPONSE, m)
+                        .varint(m.txn())
+                        .bool(m.keptShared())
+                        .bool(m.backedUp());
+                writeOptional(out, m.dirty());
+            }
+            case Grant m -> {
+                head(out, GRANT, m)
+                        .varint(m.request())
+                        .varint(m.txn())
+                        .u8(m.permission().ordinal());
+                m.data().ifPresent(data -> writeValue(out.bool(m.stored()), data));
+            }
+            case GrantAck m -> head(out, GRANT_ACK, m).varint(m.txn()).bool(m.accepted());
+            case WriteBack m -> writeValue(head(out, WRITE_BACK, m), m.value());
+            case WriteBackAck m -> head(out, WRITE_BACK_ACK, m).varint(m.version());
+            case Backup m -> writeValue(head(out, BACKUP, m), m.value());
+            case BackupAck m -> head(out, BACKUP_ACK, m).varint(m.version());
+            case BackupRelease m -> head(out, BACKUP_RELEASE, m).varint(m.version());
+            case BackupQuery m -> head(out, BACKUP_QUERY, m).varint(m.version());
+            case StateQuery m -> head(out, STATE_QUERY, m).varint(m.query());
+            case StateReply m ->
+                head(out, STATE_REPLY, m).varint(m.query()).u8(m.state().ordinal());
+            case AuditQuery m -> head(out, AUDIT_QUERY, m).varint(m.audit());
+            case AuditReply m -> writeCopy(head(out, AUDIT_REPLY, m).varint(m.audit()), m.copy());
+            case Interest m -> {
+                head(out, INTEREST, m).varint(m.generation()).count(m.regions().size());
+                m.regions().forEach(out::text);
+            }
+            case CacheMessage.Settle m ->
+                head(out, SETTLE, m).varint(m.round()).varint(m.version()).list(m.candidates(), WireWriter::bytes);
+            case CacheMessage.Settled m ->
+                head(out, SETTLED, m).varint(m.round()).varint(m.version()).list(m.used(), WireWriter::bytes);
+            case CacheMessage.ChangesSent m ->
+                head(out, CHANGES_SENT, m)
+                        .varint(m.generation())
+                        .varint(m.sequence())
+                        .varint(m.idleNanos());
+            case Changed m -> {
+                boolean isNumbered = m.sequence() > 0;
+                head(out, isNumbered ? NUMBERED_CHANGE : CHANGED, m)
+                        .varint(m.version())
+                        .u8(m.kind().ordinal())
+                        .varint(m.generation());
+                if (isNumbered) {
+                    out.varint(m.sequence()).bool(m.evicted());
+                }
             }
         }
     }
@@ -401,14 +388,12 @@ public final class CacheWire {
     public static void writeAnswer(WireWriter out, MemoryCommand.Executed executed) {
         out.u8(EXECUTED).count(executed.answers().size());
         for (MemoryAnswer answer : executed.answers()) {
-            if (answer instanceof MemoryAnswer.Fetched fetched) {
-                writeValue(out.u8(FETCHED), fetched.value());
-            } else if (answer instanceof MemoryAnswer.Stored stored) {
-                out.u8(STORED).varint(stored.version());
-            } else if (answer instanceof MemoryAnswer.Swept swept) {
-                out.u8(SWEPT).varint(swept.removed()).text(swept.cursor());
-            } else {
-                out.u8(FENCED).varint(((MemoryAnswer.Fenced) answer).fence());
+            switch (answer) {
+                case MemoryAnswer.Fetched fetched -> writeValue(out.u8(FETCHED), fetched.value());
+                case MemoryAnswer.Stored stored -> out.u8(STORED).varint(stored.version());
+                case MemoryAnswer.Swept swept ->
+                    out.u8(SWEPT).varint(swept.removed()).text(swept.cursor());
+                case MemoryAnswer.Fenced fenced -> out.u8(FENCED).varint(fenced.fence());
             }
         }
     }
@@ -433,17 +418,16 @@ public final class CacheWire {
     }
 
     static void writeRecord(WireWriter out, MemoryTable.Record record) {
-        if (record instanceof MemoryTable.Head head) {
-            out.u8(MEMORY).varint(head.fence()).varint(head.floor());
-        } else if (record instanceof MemoryTable.Horizon horizon) {
-            out.u8(MEMORY_HORIZON).varint(horizon.epoch()).varint(horizon.version());
-            out.varint(horizon.markVersion()).varint(horizon.markMillis());
-        } else if (record instanceof MemoryTable.Entry entry) {
-            out.u8(MEMORY_KEY).bytes(entry.key()).varint(entry.endMillis());
-            writeValue(out, entry.value());
-        } else {
-            throw new IllegalArgumentException(
-                    "no encoding for " + record.getClass().getName());
+        switch (record) {
+            case MemoryTable.Head head -> out.u8(MEMORY).varint(head.fence()).varint(head.floor());
+            case MemoryTable.Horizon horizon -> {
+                out.u8(MEMORY_HORIZON).varint(horizon.epoch()).varint(horizon.version());
+                out.varint(horizon.markVersion()).varint(horizon.markMillis());
+            }
+            case MemoryTable.Entry entry -> {
+                out.u8(MEMORY_KEY).bytes(entry.key()).varint(entry.endMillis());
+                writeValue(out, entry.value());
+            }
         }
     }
 

@@ -31,24 +31,24 @@ final class ClientCallWire {
     private ClientCallWire() {}
 
     static void write(WireWriter out, ClientRequest request) {
-        if (request instanceof ClientRequest.ToQueue r) {
-            QueueWire.writeRequest(out.u8(TO_QUEUE).text(r.queue()), r.request());
-        } else if (request instanceof ClientRequest.KeepAlive r) {
-            out.u8(KEEP_ALIVE).text(r.session());
-        } else if (request instanceof ClientRequest.ReadLocks r) {
-            LockWire.writeCommand(out.u8(READ_LOCKS), r.read());
-            out.bool(r.isStale());
-        } else if (request instanceof ClientRequest.ListQueues r) {
-            out.u8(LIST_QUEUES).text(r.after()).varint(r.limit());
-        } else if (request instanceof ClientRequest.Reconfigure r) {
-            MembershipChange change = r.change();
-            ClusterWire.writeChange(out.u8(RECONFIGURE), change.voters(), change.learners(), change.removed());
-        } else if (request instanceof ClientRequest.Transfer r) {
-            out.u8(TRANSFER).bool(r.to().isPresent());
-            r.to().ifPresent(out::node);
-        } else {
-            throw new IllegalArgumentException(
-                    "no encoding for " + request.getClass().getName());
+        switch (request) {
+            case ClientRequest.ToQueue r ->
+                QueueWire.writeRequest(out.u8(TO_QUEUE).text(r.queue()), r.request());
+            case ClientRequest.KeepAlive r -> out.u8(KEEP_ALIVE).text(r.session());
+            case ClientRequest.ReadLocks r -> {
+                LockWire.writeCommand(out.u8(READ_LOCKS), r.read());
+                out.bool(r.isStale());
+            }
+            case ClientRequest.ListQueues r ->
+                out.u8(LIST_QUEUES).text(r.after()).varint(r.limit());
+            case ClientRequest.Reconfigure r -> {
+                MembershipChange change = r.change();
+                ClusterWire.writeChange(out.u8(RECONFIGURE), change.voters(), change.learners(), change.removed());
+            }
+            case ClientRequest.Transfer r -> {
+                out.u8(TRANSFER).bool(r.to().isPresent());
+                r.to().ifPresent(out::node);
+            }
         }
     }
 

@@ -23,23 +23,19 @@ final class RefusalWire {
     private RefusalWire() {}
 
     static void write(WireWriter out, Refusal refusal) {
-        if (refusal instanceof Refusal.Unavailable unavailable) {
-            out.u8(UNAVAILABLE).text(unavailable.reason()).varint(unavailable.retryAfterMillis());
-        } else if (refusal instanceof Refusal.OutcomeUnknown unknown) {
-            out.u8(UNKNOWN).text(unknown.detail());
-        } else if (refusal instanceof Refusal.BadRequest bad) {
-            out.u8(BAD_REQUEST).text(bad.field()).text(bad.detail());
-        } else if (refusal instanceof Refusal.Overloaded overloaded) {
-            out.u8(OVERLOADED).text(overloaded.limit()).varint(overloaded.maximum());
-        } else if (refusal instanceof Refusal.Cancelled) {
-            out.u8(CANCELLED);
-        } else if (refusal instanceof Refusal.StateFull full) {
-            out.u8(STATE_FULL).varint(full.budgetBytes());
-        } else if (refusal instanceof SessionExpired expired) {
-            out.u8(SESSION_EXPIRED).text(expired.session());
-        } else {
-            throw new IllegalArgumentException(
-                    "no codec for the refusal " + refusal.getClass().getName());
+        switch (refusal) {
+            case Refusal.Unavailable unavailable ->
+                out.u8(UNAVAILABLE).text(unavailable.reason()).varint(unavailable.retryAfterMillis());
+            case Refusal.OutcomeUnknown unknown -> out.u8(UNKNOWN).text(unknown.detail());
+            case Refusal.BadRequest bad -> out.u8(BAD_REQUEST).text(bad.field()).text(bad.detail());
+            case Refusal.Overloaded overloaded ->
+                out.u8(OVERLOADED).text(overloaded.limit()).varint(overloaded.maximum());
+            case Refusal.Cancelled _ -> out.u8(CANCELLED);
+            case Refusal.StateFull full -> out.u8(STATE_FULL).varint(full.budgetBytes());
+            case SessionExpired expired -> out.u8(SESSION_EXPIRED).text(expired.session());
+            default ->
+                throw new IllegalArgumentException(
+                        "no codec for the refusal " + refusal.getClass().getName());
         }
     }
 

@@ -168,31 +168,30 @@ public final class MemoryTable {
 
     /** Performs one operation, at the time of the last {@link #at}. */
     public MemoryAnswer apply(MemoryOp op) {
-        if (op instanceof MemoryOp.Sweep sweep) {
-            return sweep(sweep);
-        }
-        if (op.epoch() < fence) {
-            return new MemoryAnswer.Fenced(fence);
-        }
-        if (op instanceof MemoryOp.Fence next) {
-            fence = next.epoch();
-            floor = Math.max(floor, next.floor());
-            return new MemoryAnswer.Stored(floor);
-        }
-        if (op instanceof MemoryOp.PutIfNewer put) {
-            // planted: memory-04
-            if (isLate(put)) {
-
-                return new MemoryAnswer.Stored(floor);
+        return switch (op) {
+            case MemoryOp.Sweep sweep -> sweep(sweep);
+            case MemoryOp _ when op.epoch() < fence -> new MemoryAnswer.Fenced(fence);
+            case MemoryOp.Fence next -> {
+                fence = next.epoch();
+                floor = Math.max(floor, next.floor());
+                yield new MemoryAnswer.Stored(floor);
             }
-            StoredKey cell = cells.computeIfAbsent(op.key(), this::newCell);
-            if (put.value().version() > cell.value.version()) {
-                replace(op.key(), cell, put.value(), endOf(put.value()));
+            case MemoryOp.PutIfNewer put -> {
+                // planted: memory-04
+                if (isLate(put)) {
+                    yield new MemoryAnswer.Stored(floor);
+                }
+                StoredKey cell = cells.computeIfAbsent(op.key(), this::newCell);
+                if (put.value().version() > cell.value.version()) {
+                    replace(op.key(), cell, put.value(), endOf(put.value()));
+                }
+                yield new MemoryAnswer.Stored(cell.value.version());
             }
-            return new MemoryAnswer.Stored(cell.value.version());
-        }
-        fence = op.epoch();
-        return new MemoryAnswer.Fetched(value(op.key()));
+            case MemoryOp.GetFenced _ -> {
+                fence = op.epoch();
+                yield new MemoryAnswer.Fetched(value(op.key()));
+            }
+        };
     }
 
     private boolean isLate(MemoryOp.PutIfNewer put) {
@@ -554,17 +553,17 @@ public final class MemoryTable {
 
     /** Adds the next record of an image. */
     public void load(Record record) {
-        if (record instanceof Head head) {
-            fence = head.fence();
-            floor = head.floor();
-        } else if (record instanceof Horizon known) {
-            horizon = known;
-        } else if (record instanceof Entry entry) {
-            StoredKey cell = newCell(entry.key());
-            replace(entry.key(), cell, entry.value(), entry.endMillis());
-            cells.put(entry.key(), cell);
-        } else {
-            throw new IllegalArgumentException("unknown record " + record);
+        switch (record) {
+            case Head head -> {
+                fence = head.fence();
+                floor = head.floor();
+            }
+            case Horizon known -> horizon = known;
+            case Entry entry -> {
+                StoredKey cell = newCell(entry.key());
+                replace(entry.key(), cell, entry.value(), entry.endMillis());
+                cells.put(entry.key(), cell);
+            }
         }
     }
 

@@ -152,14 +152,14 @@ class SnoopFilter {
         /** Returns the nodes to snoop before the line is granted, in order of their ids, without the requester. */
         default SortedSet<NodeId> toSnoop(View view, NodeId requester, boolean isWrite) {
             SortedSet<NodeId> asked = new TreeSet<>();
-            if (this instanceof Owner owner) {
-                asked.add(owner.node());
-            } else if (this instanceof Sharers sharers) {
-                if (isWrite) {
-                    asked.addAll(sharers.nodes());
+            switch (this) {
+                case Owner owner -> asked.add(owner.node());
+                case Sharers sharers -> {
+                    if (isWrite) {
+                        asked.addAll(sharers.nodes());
+                    }
                 }
-            } else {
-                view.members().forEach(member -> asked.add(member.id()));
+                case Unknown _ -> view.members().forEach(member -> asked.add(member.id()));
             }
             asked.remove(requester);
             return asked;
@@ -184,18 +184,20 @@ class SnoopFilter {
          * lease.
          */
         default Holders in(View view) {
-            if (this instanceof Owner owner) {
-                return view.member(owner.node()).isPresent() ? this : new Sharers(Set.of());
-            } else if (this instanceof Sharers sharers && !sharers.areAllIn(view)) {
-                SortedSet<NodeId> left = new TreeSet<>();
-                for (Member member : view.members()) {
-                    if (sharers.nodes().contains(member.id())) {
-                        left.add(member.id());
+            return switch (this) {
+                case Owner owner -> view.member(owner.node()).isPresent() ? this : new Sharers(Set.of());
+                case Sharers sharers
+                when !sharers.areAllIn(view) -> {
+                    SortedSet<NodeId> left = new TreeSet<>();
+                    for (Member member : view.members()) {
+                        if (sharers.nodes().contains(member.id())) {
+                            left.add(member.id());
+                        }
                     }
+                    yield new Sharers(left);
                 }
-                return new Sharers(left);
-            }
-            return this;
+                case Unknown _, Sharers _ -> this;
+            };
         }
 
         /** Any node may hold the line in any state. */

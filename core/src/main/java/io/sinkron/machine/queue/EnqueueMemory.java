@@ -266,16 +266,15 @@ final class EnqueueMemory {
 
     /** Restores one record of a snapshot. Call {@link #loaded} after the last one. */
     void load(QueueRecord record) {
-        if (record instanceof QueueRecord.OfDedup each) {
-            load(each.dedup(), each.number());
-        } else if (record instanceof QueueRecord.OfHashedIds each) {
-            (each.areOfMoves() ? moveIds : ids).load(each.number(), each.entries());
-        } else if (record instanceof QueueRecord.OfRequest each) {
-            load(each.request(), each.number());
-        } else if (record instanceof QueueRecord.OfUnsettled each) {
-            load(each.unsettled(), each.number());
-        } else {
-            throw new InvariantViolation("no queue has a " + record.getClass().getName());
+        switch (record) {
+            case QueueRecord.OfDedup each -> load(each.dedup(), each.number());
+            case QueueRecord.OfHashedIds each ->
+                (each.areOfMoves() ? moveIds : ids).load(each.number(), each.entries());
+            case QueueRecord.OfRequest each -> load(each.request(), each.number());
+            case QueueRecord.OfUnsettled each -> load(each.unsettled(), each.number());
+            case QueueRecord.Shared _, QueueRecord.Head _, QueueRecord.OfMessage _, QueueRecord.OfMoving _ ->
+                throw new InvariantViolation(
+                        "no queue has a " + record.getClass().getName());
         }
     }
 

@@ -109,18 +109,25 @@ final class Leadership {
     }
 
     void receive(NodeId from, RaftMessage answer) {
-        if (answer instanceof AppendAccepted accepted) {
-            replication.accepted(from, accepted);
-            handOver();
-        } else if (answer instanceof AppendRejected rejected) {
-            replication.rejected(from, rejected);
-        } else if (answer instanceof InstallSnapshotResponse response) {
-            replication.answered(from, response);
-        } else if (answer instanceof ReadRequest request) {
-            reads.requested(from, request.asker(), request.id());
-        } else {
-            throw new InvariantViolation(
-                    "a leader doesn't handle " + answer.getClass().getName());
+        switch (answer) {
+            case AppendAccepted accepted -> {
+                replication.accepted(from, accepted);
+                handOver();
+            }
+            case AppendRejected rejected -> replication.rejected(from, rejected);
+            case InstallSnapshotResponse response -> replication.answered(from, response);
+            case ReadRequest request -> reads.requested(from, request.asker(), request.id());
+            case RaftMessage.PreVoteRequest _,
+                    RaftMessage.PreVoteResponse _,
+                    RaftMessage.VoteRequest _,
+                    RaftMessage.VoteResponse _,
+                    RaftMessage.AppendEntries _,
+                    RaftMessage.CommitNotice _,
+                    RaftMessage.InstallSnapshot _,
+                    TimeoutNow _,
+                    RaftMessage.ReadResponse _ ->
+                throw new InvariantViolation(
+                        "a leader doesn't handle " + answer.getClass().getName());
         }
         reads.confirm();
     }

@@ -6,7 +6,6 @@ import io.sinkron.NodeId;
 import io.sinkron.cluster.NodeEvent;
 import io.sinkron.cluster.View;
 import io.sinkron.common.Command.CommandId;
-import io.sinkron.common.InvariantViolation;
 import io.sinkron.lock.LockOwner;
 import io.sinkron.machine.lock.LockAnswer;
 import io.sinkron.machine.queue.QueueTables.QueueCommand;
@@ -87,13 +86,10 @@ final class LocalEffects implements StateSink {
         if (open.isEmpty()) {
             return;
         }
-        Purpose purpose = open.get();
-        if (purpose instanceof Purpose.ClientCall client) {
-            outputs.applied(client.call(), forCaller, id);
-        } else if (purpose instanceof Purpose.StoreCall store) {
-            store.asker().answered(answer, now);
-        } else if (!(purpose instanceof Purpose.Housekeeping)) {
-            throw new InvariantViolation("no rule for " + purpose);
+        switch (open.get()) {
+            case Purpose.ClientCall client -> outputs.applied(client.call(), forCaller, id);
+            case Purpose.StoreCall store -> store.asker().answered(answer, now);
+            case Purpose.Housekeeping _ -> {}
         }
     }
 

@@ -1,7 +1,6 @@
 package io.sinkron.node.core;
 
 import io.sinkron.cluster.NodeEvent;
-import io.sinkron.common.InvariantViolation;
 import io.sinkron.machine.raft.Raft;
 import io.sinkron.node.Call;
 import io.sinkron.node.NodeEffect;
@@ -54,34 +53,39 @@ final class SnapshotWork {
      * Processes the result of a step. Returns whether the node's state was replaced by one restored from a snapshot.
      */
     boolean done(SnapshotResult result, long now) {
-        if (result instanceof SnapshotResult.Restored restored) {
-            return applier.restored(restored);
-        } else if (result instanceof SnapshotResult.Unreadable unreadable) {
-            applier.unreadable(unreadable.index(), unreadable.reason());
-        } else if (result instanceof SnapshotResult.Written written) {
-            if (written.outcome().file() > 0) {
-                raft.snapshotWritten(written.outcome(), now);
-            } else {
-                taken(written.outcome(), now);
+        switch (result) {
+            case SnapshotResult.Restored restored -> {
+                return applier.restored(restored);
             }
-        } else {
-            throw new InvariantViolation("no rule for " + result.getClass().getName());
+            case SnapshotResult.Unreadable unreadable -> applier.unreadable(unreadable.index(), unreadable.reason());
+            case SnapshotResult.Written written -> {
+                if (written.outcome().file() > 0) {
+                    raft.snapshotWritten(written.outcome(), now);
+                } else {
+                    taken(written.outcome(), now);
+                }
+            }
         }
         return false;
     }
 
     private void taken(SnapshotStep.Outcome outcome, long now) {
         boolean isWanted = snapshots.performed(outcome, now);
-        if (outcome instanceof SnapshotStep.Outcome.Finished finished) {
-            StoredSnapshot snapshot = finished.snapshot();
-            raft.compact(snapshot.index(), snapshot.state(), now);
-            if (isWanted) {
-                outputs.publish(new NodeEvent.SnapshotTaken(
-                        snapshot.index(), snapshot.state().size()));
+        switch (outcome) {
+            case SnapshotStep.Outcome.Finished finished -> {
+                StoredSnapshot snapshot = finished.snapshot();
+                raft.compact(snapshot.index(), snapshot.state(), now);
+                if (isWanted) {
+                    outputs.publish(new NodeEvent.SnapshotTaken(
+                            snapshot.index(), snapshot.state().size()));
+                }
             }
-        } else if (outcome instanceof SnapshotStep.Outcome.Failed failed && isWanted) {
-            outputs.publish(new NodeEvent.SnapshotFailed(snapshots.logBytes(), failed.reason()));
-            calls.failed(failed.reason());
+            case SnapshotStep.Outcome.Failed failed
+            when isWanted -> {
+                outputs.publish(new NodeEvent.SnapshotFailed(snapshots.logBytes(), failed.reason()));
+                calls.failed(failed.reason());
+            }
+            case SnapshotStep.Outcome.Written _, SnapshotStep.Outcome.Failed _ -> {}
         }
     }
 }

@@ -210,26 +210,24 @@ final class GroupLeader {
     }
 
     private Decision decision(long attempt, Reconfigured outcome) {
-        if (outcome instanceof Reconfigured.Accepted accepted) {
-            return new Decision(attempt, Verdict.UNDERWAY, accepted.index(), "");
-        }
-        if (outcome instanceof Reconfigured.Unchanged) {
-            return decision(attempt, Verdict.DONE, "");
-        }
-        if (outcome instanceof Reconfigured.Refused refused) {
-            return switch (refused.reason()) {
-                // If the previous change has no further steps and only waits to be committed, as after a change of
-                // address, it normally ends within milliseconds. So ask for a retry instead of refusing.
-                case IN_PROGRESS ->
-                    raft.configuration().isSettled()
-                            ? notNow(attempt, refused.detail())
-                            : decision(attempt, Verdict.OTHER_CHANGE, refused.detail());
-                case NOT_READY, TRANSFERRING -> notNow(attempt, refused.detail());
-                case NO_SUCH_MEMBER -> decision(attempt, Verdict.NO_SUCH_MEMBER, refused.detail());
-                case BAD_REQUEST -> decision(attempt, Verdict.BAD_REQUEST, refused.detail());
-            };
-        }
-        return notNow(attempt, "the member that was asked is not the leader; retry shortly");
+        return switch (outcome) {
+            case Reconfigured.Accepted accepted -> new Decision(attempt, Verdict.UNDERWAY, accepted.index(), "");
+            case Reconfigured.Unchanged _ -> decision(attempt, Verdict.DONE, "");
+            case Reconfigured.Refused refused ->
+                switch (refused.reason()) {
+                    // If the previous change has no further steps and only waits to be committed, as after a change of
+                    // address, it normally ends within milliseconds. So ask for a retry instead of refusing.
+                    case IN_PROGRESS ->
+                        raft.configuration().isSettled()
+                                ? notNow(attempt, refused.detail())
+                                : decision(attempt, Verdict.OTHER_CHANGE, refused.detail());
+                    case NOT_READY, TRANSFERRING -> notNow(attempt, refused.detail());
+                    case NO_SUCH_MEMBER -> decision(attempt, Verdict.NO_SUCH_MEMBER, refused.detail());
+                    case BAD_REQUEST -> decision(attempt, Verdict.BAD_REQUEST, refused.detail());
+                };
+            case Reconfigured.NotLeader _ ->
+                notNow(attempt, "the member that was asked is not the leader; retry shortly");
+        };
     }
 
     /**

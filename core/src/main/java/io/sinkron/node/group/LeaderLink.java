@@ -88,33 +88,43 @@ public final class LeaderLink {
             boolean hasLeader,
             boolean isSure,
             long now) {
-        if (message instanceof ClusterMessage.LeaseRequest request) {
-            duties.leaseRequested(from, request, isSure, clock.estimate(now), now)
-                    .ifPresent(grant -> outputs.send(from, grant.allowingEarlyElection(early.isReplaceable())));
-        } else if (message instanceof ClusterMessage.LeaseGrant grant) {
-            if (grant.allowsEarlyElection()) {
-                early.allowedBy(from, fromIncarnation);
+        switch (message) {
+            case ClusterMessage.LeaseRequest request ->
+                duties.leaseRequested(from, request, isSure, clock.estimate(now), now)
+                        .ifPresent(grant -> outputs.send(from, grant.allowingEarlyElection(early.isReplaceable())));
+            case ClusterMessage.LeaseGrant grant -> {
+                if (grant.allowsEarlyElection()) {
+                    early.allowedBy(from, fromIncarnation);
+                }
+                // The time of an earlier start's question is one of another clock.
+                if (grant.incarnation() == self.incarnation() && now - grant.sentAtNanos() >= 0) {
+                    clock.answered(grant.clusterTimeMillis(), grant.sentAtNanos(), now);
+                }
+                if (grant.latest() > self.incarnation() && grant.incarnation() == self.incarnation()) {
+                    outputs.add(new NodeEffect.Outnumbered(grant.latest()));
+                }
+                return lease.granted(grant, now);
             }
-            // The time of an earlier start's question is one of another clock.
-            if (grant.incarnation() == self.incarnation() && now - grant.sentAtNanos() >= 0) {
-                clock.answered(grant.clusterTimeMillis(), grant.sentAtNanos(), now);
+            case ClusterMessage.LeaseReturned returned -> duties.leaseReturned(from, returned.incarnation(), now);
+            case ClusterMessage.ViewInstalled installed -> {
+                if (isInView) {
+                    duties.installed(from, installed.epoch(), now);
+                }
             }
-            if (grant.latest() > self.incarnation() && grant.incarnation() == self.incarnation()) {
-                outputs.add(new NodeEffect.Outnumbered(grant.latest()));
+            case ClusterMessage.NotAMember answer -> {
+                if (!hasLeader) {
+                    lease.removed(answer.incarnation());
+                }
             }
-            return lease.granted(grant, now);
-        } else if (message instanceof ClusterMessage.LeaseReturned returned) {
-            duties.leaseReturned(from, returned.incarnation(), now);
-        } else if (message instanceof ClusterMessage.ViewInstalled installed) {
-            if (isInView) {
-                duties.installed(from, installed.epoch(), now);
-            }
-        } else if (message instanceof ClusterMessage.NotAMember answer) {
-            if (!hasLeader) {
-                lease.removed(answer.incarnation());
-            }
-        } else {
-            throw new InvariantViolation("no rule for " + message.getClass().getName());
+            case ClusterMessage.StopRequest _,
+                    ClusterMessage.StopGranted _,
+                    ClusterMessage.ChangeMembers _,
+                    ClusterMessage.HandOver _,
+                    ClusterMessage.Decision _,
+                    ClusterMessage.LeaderAt _,
+                    ClusterMessage.ServesClients _,
+                    ClusterMessage.Pulse _ ->
+                throw new InvariantViolation("no rule for " + message.getClass().getName());
         }
         return false;
     }
@@ -170,20 +180,22 @@ public final class LeaderLink {
 
     /** Takes a message about sessions. */
     public void receive(NodeId from, LockMessage message, boolean isSure, long now) {
-        if (message instanceof LockMessage.KeepAlive question) {
-            long ttlMillis = duties.keepAlive(question.session(), isSure, now);
-            // planted: early-02
-            if (ttlMillis == 0 && !question.session().isEmpty()) {
-                confirmEnd(from, question, now);
-            } else if (ttlMillis <= 0 || !duties.holds(from, question, now)) {
-                answer(from, question, ttlMillis);
+        switch (message) {
+            case LockMessage.KeepAlive question -> {
+                long ttlMillis = duties.keepAlive(question.session(), isSure, now);
+                // planted: early-02
+                if (ttlMillis == 0 && !question.session().isEmpty()) {
+                    confirmEnd(from, question, now);
+                } else if (ttlMillis <= 0 || !duties.holds(from, question, now)) {
+                    answer(from, question, ttlMillis);
+                }
             }
-        } else if (message instanceof LockMessage.KeepAliveAnswer answer) {
-            keepAlives
-                    .answered(answer.request(), answer.ttlMillis())
-                    .ifPresent(ended -> outputs.complete(ended.call(), ended.answer()));
-        } else if (!(message instanceof LockMessage.KeepAliveRefused)) { // a refused keepalive is sent again
-            throw new InvariantViolation("no rule for " + message.getClass().getName());
+            case LockMessage.KeepAliveAnswer answer ->
+                keepAlives
+                        .answered(answer.request(), answer.ttlMillis())
+                        .ifPresent(ended -> outputs.complete(ended.call(), ended.answer()));
+            // A refused keepalive is sent again.
+            case LockMessage.KeepAliveRefused _ -> {}
         }
     }
 

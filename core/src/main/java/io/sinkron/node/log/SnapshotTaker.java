@@ -185,19 +185,19 @@ public final class SnapshotTaker {
         if (taking.isEmpty() || outcome.file() != file) {
             return false;
         }
-        if (outcome instanceof Outcome.Written written) {
-            taking.get().written = written.bytes();
-        } else if (outcome instanceof Outcome.Finished finished) {
-            logBytes -= taking.get().logBytes;
-            taking = Optional.empty();
-            replaced(finished.snapshot().state().size());
-        } else if (outcome instanceof Outcome.Failed) {
-            giveUp();
-            dueBytes = logBytes + growth();
-            hasFailed = true;
-            retryNanos = now + RETRY_NANOS;
-        } else {
-            throw new IllegalArgumentException("unknown outcome " + outcome);
+        switch (outcome) {
+            case Outcome.Written written -> taking.get().written = written.bytes();
+            case Outcome.Finished finished -> {
+                logBytes -= taking.get().logBytes;
+                taking = Optional.empty();
+                replaced(finished.snapshot().state().size());
+            }
+            case Outcome.Failed _ -> {
+                giveUp();
+                dueBytes = logBytes + growth();
+                hasFailed = true;
+                retryNanos = now + RETRY_NANOS;
+            }
         }
         return true;
     }

@@ -263,21 +263,21 @@ public final class Stores {
 
     /** Sends a request to the store in the log, even if the data is currently kept in the external store. */
     void askLog(StoreRequest request, Asker asker, long now) {
-        if (request instanceof StoreRequest.Queue of) {
-            boolean isRead = state().queues().canRead(of.queue(), of.epoch(), of.operations(), clock.estimate(now));
-            execute(new QueueCommand.Execute(of.queue(), of.epoch(), of.operations()), isRead, asker, now);
-        } else if (request instanceof StoreRequest.Memory of) {
-            boolean isRead = of.operations().get(0) instanceof MemoryOp.GetFenced;
-            execute(new MemoryCommand(of.operations()), isRead, asker, now);
-        } else if (request instanceof StoreRequest.QueueSizes of) {
-            reads.submit(new QueueCommand.ListQueues(of.after(), of.limit()), asker, of.deadlineNanos(), now)
-                    .ifPresent(refusal -> asker.answered(refusal, now));
-        } else if (request instanceof StoreRequest.MemoryKeys of) {
-            asker.answered(new Listed(namedKeys(of)), now);
-        } else if (request instanceof StoreRequest.Upkeep of) {
-            upkeep(of.step(), asker, now);
-        } else {
-            throw new InvariantViolation("no rule for " + request);
+        switch (request) {
+            case StoreRequest.Queue of -> {
+                boolean isRead = state().queues().canRead(of.queue(), of.epoch(), of.operations(), clock.estimate(now));
+                execute(new QueueCommand.Execute(of.queue(), of.epoch(), of.operations()), isRead, asker, now);
+            }
+            case StoreRequest.Memory of -> {
+                boolean isRead = of.operations().get(0) instanceof MemoryOp.GetFenced;
+                execute(new MemoryCommand(of.operations()), isRead, asker, now);
+            }
+            case StoreRequest.QueueSizes of ->
+                reads.submit(new QueueCommand.ListQueues(of.after(), of.limit()), asker, of.deadlineNanos(), now)
+                        .ifPresent(refusal -> asker.answered(refusal, now));
+            case StoreRequest.MemoryKeys of -> asker.answered(new Listed(namedKeys(of)), now);
+            case StoreRequest.Upkeep of -> upkeep(of.step(), asker, now);
+            case StoreRequest.QueueNames _ -> throw new InvariantViolation("no rule for " + request);
         }
     }
 
