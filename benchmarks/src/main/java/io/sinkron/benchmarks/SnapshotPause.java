@@ -219,22 +219,31 @@ public final class SnapshotPause {
 
         private void perform(NodeEffect effect) {
             NodeId self = node.status().self();
-            if (effect instanceof NodeEffect.Send send) {
-                if (isLateHere || !send.to().equals(late) && !self.equals(late)) {
-                    nodes.get(send.to()).inputs.add(driven -> driven.receive(self, send.message()));
+            switch (effect) {
+                case NodeEffect.Send send -> {
+                    if (isLateHere || !send.to().equals(late) && !self.equals(late)) {
+                        nodes.get(send.to()).inputs.add(driven -> driven.receive(self, send.message()));
+                    }
                 }
-            } else if (effect instanceof NodeEffect.Persist persist) {
-                write(persist.write());
-            } else if (effect instanceof NodeEffect.ReadLog read) {
-                read(read.fetch());
-            } else if (effect instanceof NodeEffect.Complete complete
-                    && complete.answer() instanceof LockAnswer.Granted grant) {
-                granted.add(grant);
-            } else if (effect instanceof NodeEffect.Offload work) {
-                working++;
-                snapshots.execute(() -> work(work.task()));
-            } else if (effect instanceof NodeEffect.SendPiece send) {
-                send(send.piece());
+                case NodeEffect.Persist persist -> write(persist.write());
+                case NodeEffect.ReadLog read -> read(read.fetch());
+                case NodeEffect.Complete complete
+                when complete.answer() instanceof LockAnswer.Granted grant -> granted.add(grant);
+                case NodeEffect.Offload work -> {
+                    working++;
+                    snapshots.execute(() -> work(work.task()));
+                }
+                case NodeEffect.SendPiece send -> send(send.piece());
+                case NodeEffect.Peers _,
+                        NodeEffect.OfConnection _,
+                        NodeEffect.CallStore _,
+                        NodeEffect.Compute _,
+                        NodeEffect.Complete _,
+                        NodeEffect.Loss _,
+                        NodeEffect.Outnumbered _,
+                        NodeEffect.Stop _,
+                        NodeEffect.OfFinding _,
+                        NodeEffect.Publish _ -> {}
             }
         }
 
@@ -266,12 +275,10 @@ public final class SnapshotPause {
 
         private void work(SnapshotTask task) {
             long start = System.nanoTime();
-            if (task instanceof SnapshotTask.Restore restore) {
-                report(restore.run());
-            } else if (task instanceof SnapshotTask.Step step) {
-                intake.perform(step.step()).ifPresent(outcome -> report(new SnapshotResult.Written(outcome)));
-            } else {
-                throw new IllegalArgumentException("unknown task " + task);
+            switch (task) {
+                case SnapshotTask.Restore restore -> report(restore.run());
+                case SnapshotTask.Step step ->
+                    intake.perform(step.step()).ifPresent(outcome -> report(new SnapshotResult.Written(outcome)));
             }
             if (!(task instanceof SnapshotTask.Step)) {
                 System.out.printf(
@@ -290,12 +297,11 @@ public final class SnapshotPause {
 
         private void done(SnapshotTask task) {
             working--;
-            if (task instanceof SnapshotTask.Step step
-                    && step.step() instanceof SnapshotStep.Finish end
-                    && end.file() < 0) {
-                builds++;
-            } else if (task instanceof SnapshotTask.Restore) {
-                restores++;
+            switch (task) {
+                case SnapshotTask.Step step
+                when step.step() instanceof SnapshotStep.Finish end && end.file() < 0 -> builds++;
+                case SnapshotTask.Restore _ -> restores++;
+                case SnapshotTask.Step _ -> {}
             }
         }
 

@@ -63,81 +63,73 @@ final class QueueArguments {
     }
 
     private void put(QueueOp op, long position, boolean hasDelivered) {
-        if (op instanceof QueueOp.Enqueue enqueue) {
-            enqueue(enqueue, (int) position);
-        } else if (op instanceof QueueOp.Receive receive) {
-            code('R').number(receive.max()).number(receive.visibilityMillis()).text(receive.consumer());
-            add(receive.nonce().array()).number(position);
-            text(
-                    switch (receive.kind()) {
-                        case PLAIN -> "";
-                        case SUSPECTS_ALONE -> hasDelivered ? "a+" : "a";
-                        case RESERVING -> hasDelivered ? "r+" : "r";
-                    });
-        } else if (op instanceof QueueOp.Ack ack) {
-            code(ack.isRepeated() ? 'B' : 'A').named(ack.receipts(), MessageNames::parseReceipt);
-        } else if (op instanceof QueueOp.Nack nack) {
-            code('N')
-                    .number(nack.delayMillis())
-                    .text(nack.isPostponed() ? "p" : nack.deadLetter() ? "d" : "")
-                    .text(nack.reason());
-            named(nack.receipts(), MessageNames::parseReceipt);
-        } else if (op instanceof QueueOp.Extend extend) {
-            code('X').number(extend.visibilityMillis()).named(extend.receipts(), MessageNames::parseReceipt);
-        } else if (op instanceof QueueOp.Sweep sweep) {
-            code('W').number(sweep.limit());
-        } else if (op instanceof QueueOp.ReturnConsumer end) {
-            code('Q').text(end.consumer());
-        } else if (op instanceof QueueOp.Claim) {
-            code('C');
-        } else if (op instanceof QueueOp.Configure configure) {
-            configure(configure.settings());
-            flag(configure.isOnlyIfAbsent());
-        } else {
-            administer(op, position);
-        }
-    }
-
-    private void administer(QueueOp op, long position) {
-        if (op instanceof QueueOp.Peek peek) {
-            code('P')
-                    .text(
-                            switch (peek.state()) {
-                                case READY -> "R";
-                                case DELAYED -> "D";
-                                case IN_FLIGHT -> "F";
-                            })
-                    .number(peek.after().map(QueueOp.Place::rank).orElse(-1L))
-                    .number(peek.after().map(QueueOp.Place::sequence).orElse(0L))
-                    .number(peek.limit());
-        } else if (op instanceof QueueOp.Stats) {
-            code('T');
-        } else if (op instanceof QueueOp.Purge) {
-            code('U');
-        } else if (op instanceof QueueOp.Reschedule reschedule) {
-            code('Y').number(reschedule.delayMillis()).named(List.of(reschedule.id()), MessageNames::parseId);
-        } else if (op instanceof QueueOp.Drop) {
-            code('D');
-        } else if (op instanceof QueueOp.Pause pause) {
-            code('H').flag(pause.paused());
-        } else if (op instanceof QueueOp.Redrive redrive) {
-            // To the script an empty list means all messages. So the number is 0 if none of the selected ids is
-            // well-formed.
-            List<String> ids = redrive.ids().stream()
-                    .distinct()
-                    .filter(id -> MessageNames.parseId(id) != null)
-                    .toList();
-            code('V').text(redrive.to()).number(redrive.ids().isEmpty() ? redrive.stepLimit() : ids.size());
-            number(redrive.through()).named(ids, MessageNames::parseId);
-        } else if (op instanceof QueueOp.TakeMoves take) {
-            code('M').text(take.behind()).number(take.limit()).number(position);
-        } else if (op instanceof QueueOp.ForgetMoves forget) {
-            code('F').named(forget.ids(), MessageNames::parseId);
-        } else if (op instanceof QueueOp.Settle settle) {
-            code('Z').number(settle.nonces().size());
-            settle.nonces().forEach(nonce -> add(byNonce(nonce)));
-        } else {
-            throw new IllegalArgumentException("unknown operation " + op);
+        switch (op) {
+            case QueueOp.Enqueue enqueue -> enqueue(enqueue, (int) position);
+            case QueueOp.Receive receive -> {
+                code('R')
+                        .number(receive.max())
+                        .number(receive.visibilityMillis())
+                        .text(receive.consumer());
+                add(receive.nonce().array()).number(position);
+                text(
+                        switch (receive.kind()) {
+                            case PLAIN -> "";
+                            case SUSPECTS_ALONE -> hasDelivered ? "a+" : "a";
+                            case RESERVING -> hasDelivered ? "r+" : "r";
+                        });
+            }
+            case QueueOp.Ack ack ->
+                code(ack.isRepeated() ? 'B' : 'A').named(ack.receipts(), MessageNames::parseReceipt);
+            case QueueOp.Nack nack -> {
+                code('N')
+                        .number(nack.delayMillis())
+                        .text(nack.isPostponed() ? "p" : nack.deadLetter() ? "d" : "")
+                        .text(nack.reason());
+                named(nack.receipts(), MessageNames::parseReceipt);
+            }
+            case QueueOp.Extend extend ->
+                code('X').number(extend.visibilityMillis()).named(extend.receipts(), MessageNames::parseReceipt);
+            case QueueOp.Sweep sweep -> code('W').number(sweep.limit());
+            case QueueOp.ReturnConsumer end -> code('Q').text(end.consumer());
+            case QueueOp.Claim _ -> code('C');
+            case QueueOp.Configure configure -> {
+                configure(configure.settings());
+                flag(configure.isOnlyIfAbsent());
+            }
+            case QueueOp.Peek peek ->
+                code('P')
+                        .text(
+                                switch (peek.state()) {
+                                    case READY -> "R";
+                                    case DELAYED -> "D";
+                                    case IN_FLIGHT -> "F";
+                                })
+                        .number(peek.after().map(QueueOp.Place::rank).orElse(-1L))
+                        .number(peek.after().map(QueueOp.Place::sequence).orElse(0L))
+                        .number(peek.limit());
+            case QueueOp.Stats _ -> code('T');
+            case QueueOp.Purge _ -> code('U');
+            case QueueOp.Reschedule reschedule ->
+                code('Y').number(reschedule.delayMillis()).named(List.of(reschedule.id()), MessageNames::parseId);
+            case QueueOp.Drop _ -> code('D');
+            case QueueOp.Pause pause -> code('H').flag(pause.paused());
+            case QueueOp.Redrive redrive -> {
+                // To the script an empty list means all messages. So the number is 0 if none of the selected ids is
+                // well-formed.
+                List<String> ids = redrive.ids().stream()
+                        .distinct()
+                        .filter(id -> MessageNames.parseId(id) != null)
+                        .toList();
+                code('V').text(redrive.to()).number(redrive.ids().isEmpty() ? redrive.stepLimit() : ids.size());
+                number(redrive.through()).named(ids, MessageNames::parseId);
+            }
+            case QueueOp.TakeMoves take ->
+                code('M').text(take.behind()).number(take.limit()).number(position);
+            case QueueOp.ForgetMoves forget -> code('F').named(forget.ids(), MessageNames::parseId);
+            case QueueOp.Settle settle -> {
+                code('Z').number(settle.nonces().size());
+                settle.nonces().forEach(nonce -> add(byNonce(nonce)));
+            }
         }
     }
 

@@ -103,12 +103,13 @@ record Choices(List<Event> events, Set<String> without, long untilNanos, int var
         List<Event> moved = new ArrayList<>();
         for (Event event : events) {
             long at = event.atMillis() - millis;
-            if (event instanceof Step step) {
-                moved.add(new Step(step.client, step.number, at));
-            } else {
-                PlannedFault fault = ((Break) event).fault;
-                moved.add(new Break(
-                        new PlannedFault(fault.kind(), fault.node(), at, fault.lastsMillis(), fault.choice())));
+            switch (event) {
+                case Step step -> moved.add(new Step(step.client, step.number, at));
+                case Break b -> {
+                    PlannedFault fault = b.fault;
+                    moved.add(new Break(
+                            new PlannedFault(fault.kind(), fault.node(), at, fault.lastsMillis(), fault.choice())));
+                }
             }
         }
         return new Choices(moved, without, untilNanos - millis * 1_000_000, variant);

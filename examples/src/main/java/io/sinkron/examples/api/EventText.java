@@ -85,97 +85,86 @@ record EventText(String node, long atMillis) {
     }
 
     byte[] of(NodeEvent event) {
-        if (event instanceof NodeEvent.LockChanged lock) {
-            return event(
-                    "lock",
-                    w -> w.text("lock", lock.lock())
-                            .text("session", lock.session())
-                            .text("owner", lock.owner())
-                            .text("what", lock.what()));
-        } else if (event instanceof NodeEvent.LineInvalidated line) {
-            return event(CACHE, w -> key(w, line.key()).text("what", "invalidated"));
-        } else if (event instanceof NodeEvent.KeyChanged key) {
-            return event(CACHE, w -> key(w, key.key()).text("what", "changed").integer("version", key.version()));
-        } else if (event instanceof NodeEvent.LineIncoherent line) {
-            return event(
-                    CACHE, w -> key(w, line.key()).text("what", "incoherent").text("detail", line.finding()));
-        } else if (event instanceof NodeEvent.QueueMoved moved) {
-            return event(
-                    "queue",
-                    w -> w.text("queue", moved.queue())
-                            .text("what", "moved")
-                            .text("owner", moved.owner().value())
-                            .integer("epoch", moved.epoch()));
-        } else if (event instanceof NodeEvent.LeaderChanged changed) {
-            return leader(changed.leader(), changed.term(), w -> {});
-        } else if (event instanceof NodeEvent.ViewChanged changed) {
-            return view(changed.view(), changed.active(), w -> {});
-        }
-        return ofMember(event);
-    }
-
-    private byte[] ofMember(NodeEvent event) {
-        if (event instanceof NodeEvent.LeaseGained) {
-            return member("lease-gained", w -> {});
-        } else if (event instanceof NodeEvent.LeaseLost) {
-            return member("lease-lost", w -> {});
-        } else if (event instanceof NodeEvent.MembersChanged changed) {
-            return member(
-                    "members-changed",
-                    w -> w.texts(
-                            "members",
-                            changed.group().memberAddresses().keySet().stream()
-                                    .map(NodeId::value)
-                                    .toList()));
-        } else if (event instanceof NodeEvent.Removed) {
-            return member("removed", w -> {});
-        } else if (event instanceof NodeEvent.SnapshotTaken taken) {
-            return member(
-                    taken.bytes() == 0 ? "snapshot-installed" : "snapshot-taken",
-                    w -> w.integer("index", taken.index()).integer("bytes", taken.bytes()));
-        } else if (event instanceof NodeEvent.SnapshotFailed failed) {
-            return member("snapshot-failed", w -> w.text("detail", failed.reason()));
-        } else if (event instanceof NodeEvent.SnapshotRefused refused) {
-            return member(
-                    "snapshot-refused",
-                    w -> w.text("member", refused.follower().value()).text("detail", refused.reason()));
-        } else if (event instanceof NodeEvent.StateFilling filling) {
-            StateUse use = filling.use();
-            return member(
-                    use.isFull() ? "state-full" : "state-filling",
-                    w -> w.integer("bytes", use.bytes()).integer("budget_bytes", use.budgetBytes()));
-        } else if (event instanceof NodeEvent.IdsForgotten forgotten) {
-            return member(
-                    "ids-forgotten",
-                    w -> w.integer("count", forgotten.count())
-                            .integer("remembered_ms", forgotten.remembered().toMillis()));
-        } else if (event instanceof NodeEvent.DiskRoom room) {
-            return member(
-                    room.bytes() < room.heapBytes() ? "disk-filling" : "disk-has-room",
-                    w -> w.integer("bytes", room.bytes()));
-        } else if (event instanceof NodeEvent.MemberTooSmall small) {
-            return member(
-                    "member-too-small", w -> w.text("member", small.member().value()));
-        } else if (event instanceof NodeEvent.SettingChanged changed) {
-            return member(
-                    "setting-changed", w -> w.text("detail", changed.setting().label() + " = " + changed.after()));
-        } else if (event instanceof NodeEvent.LockForced forced) {
-            return member("lock-forced", w -> w.text("detail", forced.lock()));
-        } else if (event instanceof NodeEvent.SessionExpired expired) {
-            return member("session-expired", w -> w.text("detail", expired.session()));
-        } else if (event instanceof NodeEvent.Connected connected) {
-            return member(
-                    "connected",
-                    w -> w.text("member", connected.member().value()).text("detail", connected.address()));
-        } else if (event instanceof NodeEvent.Disconnected left) {
-            return member(
-                    "disconnected", w -> w.text("member", left.member().value()).text("detail", left.reason()));
-        } else if (event instanceof NodeEvent.ClientDropped dropped) {
-            return member("client-dropped", w -> w.text("detail", dropped.address() + ": " + dropped.reason()));
-        } else if (event instanceof NodeEvent.SettingsDiffer differ) {
-            return member("settings-differ", w -> w.texts("differences", differ.differences()));
-        }
-        throw new IllegalArgumentException("internal error: unknown event " + event);
+        return switch (event) {
+            case NodeEvent.LockChanged lock ->
+                event(
+                        "lock",
+                        w -> w.text("lock", lock.lock())
+                                .text("session", lock.session())
+                                .text("owner", lock.owner())
+                                .text("what", lock.what()));
+            case NodeEvent.LineInvalidated line ->
+                event(CACHE, w -> key(w, line.key()).text("what", "invalidated"));
+            case NodeEvent.KeyChanged key ->
+                event(CACHE, w -> key(w, key.key()).text("what", "changed").integer("version", key.version()));
+            case NodeEvent.LineIncoherent line ->
+                event(CACHE, w -> key(w, line.key()).text("what", "incoherent").text("detail", line.finding()));
+            case NodeEvent.QueueMoved moved ->
+                event(
+                        "queue",
+                        w -> w.text("queue", moved.queue())
+                                .text("what", "moved")
+                                .text("owner", moved.owner().value())
+                                .integer("epoch", moved.epoch()));
+            case NodeEvent.LeaderChanged changed -> leader(changed.leader(), changed.term(), w -> {});
+            case NodeEvent.ViewChanged changed -> view(changed.view(), changed.active(), w -> {});
+            case NodeEvent.LeaseGained _ -> member("lease-gained", w -> {});
+            case NodeEvent.LeaseLost _ -> member("lease-lost", w -> {});
+            case NodeEvent.MembersChanged changed ->
+                member(
+                        "members-changed",
+                        w -> w.texts(
+                                "members",
+                                changed.group().memberAddresses().keySet().stream()
+                                        .map(NodeId::value)
+                                        .toList()));
+            case NodeEvent.Removed _ -> member("removed", w -> {});
+            case NodeEvent.SnapshotTaken taken ->
+                member(
+                        taken.bytes() == 0 ? "snapshot-installed" : "snapshot-taken",
+                        w -> w.integer("index", taken.index()).integer("bytes", taken.bytes()));
+            case NodeEvent.SnapshotFailed failed -> member("snapshot-failed", w -> w.text("detail", failed.reason()));
+            case NodeEvent.SnapshotRefused refused ->
+                member(
+                        "snapshot-refused",
+                        w -> w.text("member", refused.follower().value()).text("detail", refused.reason()));
+            case NodeEvent.StateFilling filling -> {
+                StateUse use = filling.use();
+                yield member(
+                        use.isFull() ? "state-full" : "state-filling",
+                        w -> w.integer("bytes", use.bytes()).integer("budget_bytes", use.budgetBytes()));
+            }
+            case NodeEvent.IdsForgotten forgotten ->
+                member(
+                        "ids-forgotten",
+                        w -> w.integer("count", forgotten.count())
+                                .integer("remembered_ms", forgotten.remembered().toMillis()));
+            case NodeEvent.DiskRoom room ->
+                member(
+                        room.bytes() < room.heapBytes() ? "disk-filling" : "disk-has-room",
+                        w -> w.integer("bytes", room.bytes()));
+            case NodeEvent.MemberTooSmall small ->
+                member("member-too-small", w -> w.text("member", small.member().value()));
+            case NodeEvent.SettingChanged changed ->
+                member(
+                        "setting-changed",
+                        w -> w.text("detail", changed.setting().label() + " = " + changed.after()));
+            case NodeEvent.LockForced forced -> member("lock-forced", w -> w.text("detail", forced.lock()));
+            case NodeEvent.SessionExpired expired ->
+                member("session-expired", w -> w.text("detail", expired.session()));
+            case NodeEvent.Connected connected ->
+                member(
+                        "connected",
+                        w -> w.text("member", connected.member().value()).text("detail", connected.address()));
+            case NodeEvent.Disconnected left ->
+                member(
+                        "disconnected",
+                        w -> w.text("member", left.member().value()).text("detail", left.reason()));
+            case NodeEvent.ClientDropped dropped ->
+                member("client-dropped", w -> w.text("detail", dropped.address() + ": " + dropped.reason()));
+            case NodeEvent.SettingsDiffer differ ->
+                member("settings-differ", w -> w.texts("differences", differ.differences()));
+        };
     }
 
     private static JsonWriter key(JsonWriter out, Bytes line) {

@@ -101,13 +101,12 @@ public final class MapModel<K, V> implements Model<Optional<V>, MapModel.Input<K
     }
 
     private static <K, V> Optional<V> after(Optional<V> state, Input<K, V> input) {
-        if (input instanceof Put<K, V> put) {
-            return Optional.of(put.value());
-        }
-        if (input instanceof PutIfAbsent<K, V> put) {
-            return state.isPresent() ? state : Optional.of(put.value());
-        }
-        return input instanceof Remove ? Optional.empty() : state;
+        return switch (input) {
+            case Put<K, V> put -> Optional.of(put.value());
+            case PutIfAbsent<K, V> put -> state.isPresent() ? state : Optional.of(put.value());
+            case Remove<K, V> _ -> Optional.empty();
+            case Get<K, V> _ -> state;
+        };
     }
 
     @Override

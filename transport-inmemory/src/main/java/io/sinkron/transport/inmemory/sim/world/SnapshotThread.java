@@ -61,21 +61,18 @@ final class SnapshotThread {
     }
 
     private void next() {
-        SnapshotTask task = tasks.poll();
-        if (task == null) {
-            isBusy = false;
-        } else if (task instanceof SnapshotTask.Restore restore) {
-            later.after(random.exponentialNanos(MEAN_TASK_NANOS), () -> {
-                done.accept(restored(restore));
-                next();
-            });
-        } else if (task instanceof SnapshotTask.Step step) {
-            later.after(random.exponentialNanos(MEAN_STEP_NANOS), () -> {
-                writer.apply(step.step()).ifPresent(outcome -> done.accept(new SnapshotResult.Written(outcome)));
-                next();
-            });
-        } else {
-            throw new IllegalArgumentException("unknown task " + task);
+        switch (tasks.poll()) {
+            case null -> isBusy = false;
+            case SnapshotTask.Restore restore ->
+                later.after(random.exponentialNanos(MEAN_TASK_NANOS), () -> {
+                    done.accept(restored(restore));
+                    next();
+                });
+            case SnapshotTask.Step step ->
+                later.after(random.exponentialNanos(MEAN_STEP_NANOS), () -> {
+                    writer.apply(step.step()).ifPresent(outcome -> done.accept(new SnapshotResult.Written(outcome)));
+                    next();
+                });
         }
     }
 
