@@ -8,27 +8,18 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 public final class ServingThreads {
-    private static final ThreadLocal<Boolean> IS_SERVING = new ThreadLocal<>();
+    private static final ScopedValue<Boolean> IS_SERVING = ScopedValue.newInstance();
 
     private ServingThreads() {}
 
     /** Returns whether the calling thread is running code that was passed to {@link #run}. */
     public static boolean isCurrent() {
-        return IS_SERVING.get() != null;
+        return IS_SERVING.isBound();
     }
 
     /** Runs code on the calling thread, which counts as a serving thread until the code returns. */
     public static void run(Runnable code) {
-        if (isCurrent()) {
-            code.run();
-            return;
-        }
-        IS_SERVING.set(true);
-        try {
-            code.run();
-        } finally {
-            IS_SERVING.remove();
-        }
+        ScopedValue.where(IS_SERVING, true).run(code);
     }
 
     /** Wraps the code of a new thread, so that it runs as a serving thread. */

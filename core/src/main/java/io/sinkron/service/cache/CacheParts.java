@@ -22,8 +22,8 @@ record CacheParts<K, V>(
         UseCounters counters) {
     private static final Log LOG = Log.of(CacheParts.class);
 
-    /** The entry that a function on this thread is computing; null for none. */
-    private static final ThreadLocal<Entry> COMPUTED = new ThreadLocal<>();
+    /** The entry that a function on this thread is computing. */
+    private static final ScopedValue<Entry> COMPUTED = ScopedValue.newInstance();
 
     private record Entry(String cache, Bytes key) {}
 
@@ -55,13 +55,7 @@ record CacheParts<K, V>(
 
     /** Runs the function of a computed update of a key. */
     <T> T computing(Bytes key, Supplier<T> function) {
-        Entry outer = COMPUTED.get();
-        COMPUTED.set(new Entry(config.name(), key));
-        try {
-            return function.get();
-        } finally {
-            COMPUTED.set(outer);
-        }
+        return ScopedValue.where(COMPUTED, new Entry(config.name(), key)).call(function::get);
     }
 
     /**
@@ -70,8 +64,7 @@ record CacheParts<K, V>(
      * @throws BadRequestException on a thread that computes this key
      */
     void checkNotComputing(Bytes key) {
-        Entry computed = COMPUTED.get();
-        if (computed != null && computed.key().equals(key) && computed.cache().equals(config.name())) {
+        if (COMPUTED.isBound() && COMPUTED.get().equals(new Entry(config.name(), key))) {
             throw Arguments.bad(
                     "key",
                     "a compute function must not write or load its own key in the cache '" + config.name()

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A call that closes consumers and waits for their handlers. The caller may itself be a handler, so several such calls
@@ -22,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 final class CloseCall {
-    private static final ThreadLocal<@Nullable Signal> CONSUMER_OF_THREAD = new ThreadLocal<>();
+    private static final ScopedValue<Signal> CONSUMER_OF_THREAD = ScopedValue.newInstance();
 
     /** The close calls in progress that were made by handlers. Guarded by the class's monitor. */
     private static final List<Wait> WAITS = new ArrayList<>();
@@ -43,9 +42,9 @@ final class CloseCall {
         this.isOfNode = isOfNode;
     }
 
-    /** Notes the consumer whose handlers the calling thread runs; null for none. */
-    static void threadWorksFor(@Nullable Signal consumer) {
-        CONSUMER_OF_THREAD.set(consumer);
+    /** Runs code that calls the handlers of a consumer. */
+    static void workFor(Signal consumer, Runnable code) {
+        ScopedValue.where(CONSUMER_OF_THREAD, consumer).run(code);
     }
 
     /** Runs code that waits for the handlers of one consumer. */
@@ -59,10 +58,10 @@ final class CloseCall {
     }
 
     private static void run(CloseCall call, List<Signal> consumers, Consumer<CloseCall> waiting) {
-        Signal own = CONSUMER_OF_THREAD.get();
         try {
-            if (own != null) {
-                add(new Wait(call, own, Set.copyOf(consumers))).forEach(Signal::wakeAll);
+            if (CONSUMER_OF_THREAD.isBound()) {
+                add(new Wait(call, CONSUMER_OF_THREAD.get(), Set.copyOf(consumers)))
+                        .forEach(Signal::wakeAll);
             }
             waiting.accept(call);
         } finally {
