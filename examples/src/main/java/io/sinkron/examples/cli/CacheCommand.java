@@ -1,6 +1,6 @@
 package io.sinkron.examples.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.io.IOException;
 import java.util.Base64;
 import picocli.CommandLine.Command;
@@ -35,10 +35,10 @@ final class CacheCommand {
             JsonNode found = client.client().call("GET", ApiClient.path("/cache/", key, ""), null);
             if (found.has("value_base64")) {
                 out().write(Base64.getDecoder()
-                        .decode(found.path("value_base64").asText()));
+                        .decode(found.path("value_base64").asString()));
                 out().println();
             } else {
-                out().println(found.path("value").asText());
+                out().println(found.path("value").asString());
             }
             return 0;
         }

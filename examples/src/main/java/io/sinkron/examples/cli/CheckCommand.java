@@ -1,6 +1,6 @@
 package io.sinkron.examples.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -32,7 +32,7 @@ final class CheckCommand extends ClientCommand {
         if (!answer.path("not_asked").isEmpty()) {
             print(notAsked(answer));
         }
-        return switch (answer.path("status").asText()) {
+        return switch (answer.path("status").asString()) {
             case "well" -> 0;
             case "warning" -> WARNINGS;
             default -> WORSE;
@@ -41,10 +41,10 @@ final class CheckCommand extends ClientCommand {
 
     /** Formats a finding as one line, with its severity, code, nodes, message and advice. */
     static String line(JsonNode finding) {
-        return finding.path("severity").asText().toUpperCase(Locale.ROOT) + " "
-                + finding.path("code").asText() + " at " + names(finding.path("nodes")) + ": "
-                + finding.path("message").asText() + ". "
-                + finding.path("action").asText();
+        return finding.path("severity").asString().toUpperCase(Locale.ROOT) + " "
+                + finding.path("code").asString() + " at " + names(finding.path("nodes")) + ": "
+                + finding.path("message").asString() + ". "
+                + finding.path("action").asString();
     }
 
     /** Returns a sentence that names the members that could not be asked for their findings. */
@@ -63,7 +63,7 @@ final class CheckCommand extends ClientCommand {
 
     private static String names(JsonNode array) {
         List<String> names = new ArrayList<>();
-        array.forEach(name -> names.add(name.asText()));
+        array.forEach(name -> names.add(name.asString()));
         return String.join(", ", names);
     }
 }

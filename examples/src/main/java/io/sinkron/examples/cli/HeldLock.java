@@ -1,6 +1,6 @@
 package io.sinkron.examples.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -52,7 +52,7 @@ final class HeldLock {
                                 .put("ttl_ms", wanted.timeToLive().toMillis())
                                 .put("label", "lock run"))
                 .path("session")
-                .asText();
+                .asString();
         this.lease = new SessionLease(wanted.timeToLive(), asked);
         keeper.setDaemon(true);
     }

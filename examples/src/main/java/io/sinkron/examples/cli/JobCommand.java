@@ -1,6 +1,6 @@
 package io.sinkron.examples.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -68,10 +68,10 @@ final class JobCommand {
                     new Table().row("JOB", "STATE", "LAST-RUN", "OUTCOME", "LAST-SUCCESS", "LAST-FAILURE", "NEXT-DUE");
             for (JsonNode job : result.path("jobs")) {
                 table.row(
-                        job.path("name").asText(),
+                        job.path("name").asString(),
                         state(job),
                         time(job.at("/last_run/began_at_ms")),
-                        job.at("/last_run/outcome").asText(),
+                        job.at("/last_run/outcome").asString(),
                         time(job.at("/last_success/began_at_ms")),
                         time(job.at("/last_failure/began_at_ms")),
                         time(job.path("next_due_ms")));
@@ -98,7 +98,7 @@ final class JobCommand {
                     .row("last run", describe(job.path("last_run")))
                     .row("last success", describe(job.path("last_success")))
                     .row("last failure", describe(job.path("last_failure")))
-                    .row("last error", job.at("/last_failure/error").asText())
+                    .row("last error", job.at("/last_failure/error").asString())
                     .print(out);
         }
     }
@@ -245,9 +245,9 @@ final class JobCommand {
         String duration = run.has("duration_ms")
                 ? " after " + Table.time(run.path("duration_ms").asLong())
                 : "";
-        String host = run.has("host") ? " on " + run.path("host").asText() : "";
-        return run.path("outcome").asText() + duration + ", started " + time(run.path("began_at_ms")) + " by "
-                + run.path("node").asText() + host + " for the tick " + time(run.path("tick"));
+        String host = run.has("host") ? " on " + run.path("host").asString() : "";
+        return run.path("outcome").asString() + duration + ", started " + time(run.path("began_at_ms")) + " by "
+                + run.path("node").asString() + host + " for the tick " + time(run.path("tick"));
     }
 
     private static String time(JsonNode millis) {

@@ -1,7 +1,7 @@
 package io.sinkron.examples.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 import java.io.PrintStream;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -38,11 +38,11 @@ final class JobReport {
         this.api = api;
         api.pages(ApiClient.path("/ticks?limit=1000&prefix=", prefix, ""), "ticks", Integer.MAX_VALUE)
                 .path("ticks")
-                .forEach(tick -> ticks.put(tick.path("name").asText(), tick));
+                .forEach(tick -> ticks.put(tick.path("name").asString(), tick));
         hasAllLocks = readLocks(prefix, 1_000);
         report = api.call("GET", "/findings?scope=cluster", null);
         for (JsonNode finding : report.path("findings")) {
-            String subject = finding.path("subject").asText();
+            String subject = finding.path("subject").asString();
             if (isAboutJob(finding) && subject.startsWith(prefix)) {
                 findings.add(finding);
                 ticks.putIfAbsent(subject, MissingNode.getInstance());
@@ -55,7 +55,7 @@ final class JobReport {
     /** Fetches up to {@code limit} locks whose names begin with the prefix, and returns true if there are no more. */
     private boolean readLocks(String prefix, int limit) {
         JsonNode page = api.call("GET", ApiClient.path("/locks?limit=" + limit + "&prefix=", prefix, ""), null);
-        page.path("locks").forEach(lock -> locks.put(lock.path("lock").asText(), lock));
+        page.path("locks").forEach(lock -> locks.put(lock.path("lock").asString(), lock));
         return !page.has("next");
     }
 
@@ -63,7 +63,7 @@ final class JobReport {
         Table table = new Table().row("JOB", "LAST-TICK", "TICK-TIME", "RECORDED", "RUNNING-AT", "FINDINGS");
         ticks.forEach((job, last) -> table.row(
                 job,
-                last.path("tick").asText(),
+                last.path("tick").asString(),
                 time(last.path("tick").asLong()),
                 recorded(last),
                 holder(job),
@@ -88,7 +88,7 @@ final class JobReport {
     private String codes(String job) {
         return findings.stream()
                 .filter(finding ->
-                        isAboutJob(finding) && finding.path("subject").asText().equals(job))
+                        isAboutJob(finding) && finding.path("subject").asString().equals(job))
                 .map(JobReport::code)
                 .collect(Collectors.joining(","));
     }
@@ -98,7 +98,7 @@ final class JobReport {
     }
 
     private static String code(JsonNode finding) {
-        return finding.path("code").asText();
+        return finding.path("code").asString();
     }
 
     private static String time(long tick) {

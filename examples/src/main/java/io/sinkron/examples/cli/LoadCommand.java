@@ -1,6 +1,6 @@
 package io.sinkron.examples.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.cli.LoadReport.Second;
 import io.sinkron.examples.json.JsonWriter;
 import java.io.IOException;
@@ -264,7 +264,7 @@ final class LoadCommand extends ClientCommand {
         private void sendLock() {
             long now = System.nanoTime();
             if (session.isEmpty()) {
-                session = call("POST", "/sessions", SESSION).path("session").asText();
+                session = call("POST", "/sessions", SESSION).path("session").asString();
                 keptNanos = now;
             } else if (now - keptNanos > KEEPALIVE_NANOS) {
                 call("POST", "/sessions/" + session + "/keepalive", NOTHING);
@@ -296,7 +296,7 @@ final class LoadCommand extends ClientCommand {
             } else if (receipts.isEmpty()) {
                 call("POST", queue + "/dequeue", NOTHING)
                         .path("messages")
-                        .forEach(message -> receipts.add(message.path("receipt").asText()));
+                        .forEach(message -> receipts.add(message.path("receipt").asString()));
                 // Another worker may have taken the message, and left its own.
                 queue = receipts.isEmpty() ? "" : queue;
             } else {

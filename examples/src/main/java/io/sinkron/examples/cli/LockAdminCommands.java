@@ -1,7 +1,7 @@
 package io.sinkron.examples.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 import java.io.PrintStream;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -17,7 +17,7 @@ final class LockAdminCommands {
 
     /** Returns the name to display for a lock's holder: its label, or its owner name if it has no label. */
     static String who(JsonNode holder) {
-        return holder.path("label").asText(holder.path("owner").asText());
+        return holder.path("label").asString(holder.path("owner").asString());
     }
 
     /** {@code lock list [PREFIX]}. */
@@ -45,8 +45,8 @@ final class LockAdminCommands {
                         .max()
                         .orElse(-1);
                 table.row(
-                        lock.path("lock").asText(),
-                        lock.has("kept_ms") ? "kept" : first.path("mode").asText(),
+                        lock.path("lock").asString(),
+                        lock.has("kept_ms") ? "kept" : first.path("mode").asString(),
                         lock.path("holders").size(),
                         lock.path("waiters").size(),
                         longest < 0 ? "" : Table.time(longest),
@@ -93,12 +93,12 @@ final class LockAdminCommands {
         private static void row(Table table, String state, JsonNode owner, String waited) {
             table.row(
                     state,
-                    owner.path("mode").asText(),
-                    owner.path("token").asText(),
+                    owner.path("mode").asString(),
+                    owner.path("token").asString(),
                     waited,
-                    owner.path("label").asText(),
-                    owner.path("owner").asText(),
-                    owner.path("session").asText());
+                    owner.path("label").asString(),
+                    owner.path("owner").asString(),
+                    owner.path("session").asString());
         }
     }
 
@@ -161,11 +161,11 @@ final class LockAdminCommands {
                         holds.size() + " readers share the token " + token + ". Choose one with --holder, such as "
                                 + quoted(id(holds.get(0))));
             }
-            return holds.get(0).<ObjectNode>deepCopy().retain("session", "owner", "token");
+            return holds.get(0).asObject().deepCopy().retain("session", "owner", "token");
         }
 
         private static String id(JsonNode holder) {
-            return holder.path("session").asText() + "/" + holder.path("owner").asText();
+            return holder.path("session").asString() + "/" + holder.path("owner").asString();
         }
 
         @Override
@@ -176,7 +176,7 @@ final class LockAdminCommands {
             }
             for (JsonNode holder : result.path("released")) {
                 out.println("Took " + quoted(name) + " from " + quoted(who(holder)) + " in the session "
-                        + Table.printable(holder.path("session").asText()) + ".");
+                        + Table.printable(holder.path("session").asString()) + ".");
             }
         }
     }

@@ -1,7 +1,7 @@
 package io.sinkron.examples.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 import io.sinkron.examples.server.HostPort;
 import java.time.Duration;
 import picocli.CommandLine.Command;
@@ -104,7 +104,7 @@ final class MemberCommands {
                 body.put("to", id);
             }
             JsonNode answer = client.client().call("POST", "/cluster/leader", body);
-            out().println(answer.path("leader").asText());
+            out().println(answer.path("leader").asString());
             return 0;
         }
     }

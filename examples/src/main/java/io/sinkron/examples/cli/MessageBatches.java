@@ -1,6 +1,6 @@
 package io.sinkron.examples.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -77,7 +77,7 @@ final class MessageBatches implements AutoCloseable {
             send(messages.subList(messages.size() / 2, messages.size()));
             return;
         }
-        stored.accept(answer.path("messages").findValuesAsText("id"));
+        stored.accept(answer.path("messages").findValuesAsString("id"));
     }
 
     private static byte[] body(List<byte[]> messages) {

@@ -1,6 +1,6 @@
 package io.sinkron.examples.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.io.PrintStream;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Option;
@@ -46,7 +46,7 @@ abstract class ReportingCommand extends ClientCommand {
      */
     static String textOrBytes(JsonNode object, String field) {
         return object.has(field)
-                ? object.path(field).asText()
-                : "base64:" + object.path(field + "_base64").asText();
+                ? object.path(field).asString()
+                : "base64:" + object.path(field + "_base64").asString();
     }
 }

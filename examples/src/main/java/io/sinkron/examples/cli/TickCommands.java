@@ -1,6 +1,6 @@
 package io.sinkron.examples.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -51,9 +51,9 @@ final class TickCommands {
                     Instant began =
                             Instant.ofEpochMilli(tick.path("began_at_ms").asLong());
                     out().println(tick.path("tick") + "\t" + began + "\t"
-                            + tick.path("name").asText());
+                            + tick.path("name").asString());
                 }
-                after = page.path("next").asText();
+                after = page.path("next").asString();
             } while (!after.isEmpty());
             return 0;
         }

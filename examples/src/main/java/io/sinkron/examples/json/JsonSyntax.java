@@ -2,8 +2,8 @@ package io.sinkron.examples.json;
 
 import static java.util.Map.entry;
 
-import com.fasterxml.jackson.core.JsonLocation;
-import com.fasterxml.jackson.core.JsonProcessingException;
+import tools.jackson.core.TokenStreamLocation;
+import tools.jackson.core.JacksonException;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -37,7 +37,7 @@ final class JsonSyntax {
 
     private JsonSyntax() {}
 
-    static String explain(JsonProcessingException failure, int maxNesting, int maxNumberLength) {
+    static String explain(JacksonException failure, int maxNesting, int maxNumberLength) {
         String original = String.valueOf(failure.getOriginalMessage());
         if (original.contains("exceeds the maximum")) {
             return "Malformed JSON: "
@@ -52,7 +52,7 @@ final class JsonSyntax {
                 .map(Map.Entry::getValue)
                 .findFirst()
                 .orElse("this character is not expected here");
-        JsonLocation at = failure.getLocation();
+        TokenStreamLocation at = failure.getLocation();
         return "Malformed JSON" + (at == null ? "" : " at line " + at.getLineNr() + ", column " + at.getColumnNr())
                 + ": " + cause;
     }

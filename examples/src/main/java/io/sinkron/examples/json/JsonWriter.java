@@ -1,10 +1,9 @@
 package io.sinkron.examples.json;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.JsonGenerator;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import tools.jackson.core.ObjectWriteContext;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
@@ -25,38 +24,37 @@ public final class JsonWriter {
     /** An object with what {@code members} writes. */
     public static byte[] object(Consumer<JsonWriter> members) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
-        try (JsonGenerator generator = FACTORY.createGenerator(bytes)) {
+        try (JsonGenerator generator = FACTORY.createGenerator(ObjectWriteContext.empty(), bytes)) {
             JsonWriter writer = new JsonWriter(generator);
             generator.writeStartObject();
             members.accept(writer);
             generator.writeEndObject();
-        } catch (IOException e) {
-            throw new UncheckedIOException("internal error while writing JSON", e);
         }
         return bytes.toByteArray();
     }
 
     /** A text, or null. */
     public JsonWriter text(String name, String value) {
-        return write(() -> {
-            out.writeFieldName(name);
-            out.writeString(value);
-        });
+                    out.writeStringProperty(name, value);
+return this;
     }
 
     /** An integer. */
     public JsonWriter integer(String name, long value) {
-        return write(() -> out.writeNumberField(name, value));
+        out.writeNumberProperty(name, value);
+return this;
     }
 
     /** A number. */
     public JsonWriter number(String name, double value) {
-        return write(() -> out.writeNumberField(name, value));
+        out.writeNumberProperty(name, value);
+return this;
     }
 
     /** True or false. */
     public JsonWriter flag(String name, boolean value) {
-        return write(() -> out.writeBooleanField(name, value));
+        out.writeBooleanProperty(name, value);
+return this;
     }
 
     /** Bytes: as a text in {@code name} if they are well-formed UTF-8, otherwise as base64 in {@code name_base64}. */
@@ -81,47 +79,31 @@ public final class JsonWriter {
 
     /** An object. */
     public JsonWriter object(String name, Consumer<JsonWriter> members) {
-        return write(() -> {
-            out.writeObjectFieldStart(name);
+                    out.writeObjectPropertyStart(name);
             members.accept(this);
             out.writeEndObject();
-        });
+return this;
     }
 
     /** A list of objects, each written by {@code item}. */
     public <T> JsonWriter objects(String name, Iterable<? extends T> items, BiConsumer<JsonWriter, T> item) {
-        return write(() -> {
-            out.writeArrayFieldStart(name);
+                    out.writeArrayPropertyStart(name);
             for (T each : items) {
                 out.writeStartObject();
                 item.accept(this, each);
                 out.writeEndObject();
             }
             out.writeEndArray();
-        });
+return this;
     }
 
     /** A list of texts. */
     public JsonWriter texts(String name, Iterable<String> items) {
-        return write(() -> {
-            out.writeArrayFieldStart(name);
+                    out.writeArrayPropertyStart(name);
             for (String each : items) {
                 out.writeString(each);
             }
             out.writeEndArray();
-        });
-    }
-
-    private JsonWriter write(Step step) {
-        try {
-            step.run();
-        } catch (IOException e) {
-            throw new UncheckedIOException("internal error while writing JSON", e);
-        }
-        return this;
-    }
-
-    private interface Step {
-        void run() throws IOException;
+return this;
     }
 }

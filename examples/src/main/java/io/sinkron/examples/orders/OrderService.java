@@ -1,7 +1,7 @@
 package io.sinkron.examples.orders;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.json.JsonMapper;
 import io.sinkron.Codec;
 import io.sinkron.CodecException;
 import io.sinkron.Sinkron;
@@ -32,8 +32,9 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 public final class OrderService {
-    private static final ObjectMapper JSON =
-            new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+    private static final JsonMapper JSON = JsonMapper.builder()
+            .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+            .build();
 
     /** The sender chooses the id. The field {@code currency} was added later, so older senders omit it. */
     record Order(

@@ -3,9 +3,9 @@ package io.sinkron.examples.api;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.MissingNode;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.MissingNode;
 import io.sinkron.Sinkron;
 import io.sinkron.examples.http.Request;
 import io.sinkron.examples.http.Response;
@@ -38,7 +38,7 @@ class ApiFuzzTest {
             Api api = new Api(node);
             String session = ApiCaller.json(text(ask(api, "POST", "/sessions", "")))
                     .path("session")
-                    .asText();
+                    .asString();
             List<byte[]> samples = Stream.of(
                             "POST /sessions {'ttl_ms':5000,'label':'l'}",
                             "POST /sessions/%s/keepalive {}",
@@ -106,8 +106,8 @@ class ApiFuzzTest {
         JsonNode body =
                 answer.mediaType().endsWith("json") ? MAPPER.readTree(answer.body()) : MissingNode.getInstance();
         String kind = answer.status()
-                + body.path("code").asText()
-                + body.path("field").asText();
+                + body.path("code").asString()
+                + body.path("field").asString();
         Optional<String> operation = specification.operation(words[0], path);
         if (operation.isPresent() && checked.add(operation.get() + kind) && !body.isMissingNode()) {
             // On another thread: what the check allocates isn't the answer's.

@@ -279,10 +279,10 @@ class BadInputTest {
                 .is(200)
                 .body()
                 .at("/messages/0/receipt")
-                .asText();
+                .asString();
         Answer acked = node().call("POST", "/queues/theirs/ack", "{'receipts':['" + receipt + "']}")
                 .is(200);
         assertEquals(0, acked.integer("acked"));
-        assertEquals(receipt, acked.body().at("/stale/0").asText());
+        assertEquals(receipt, acked.body().at("/stale/0").asString());
     }
 }

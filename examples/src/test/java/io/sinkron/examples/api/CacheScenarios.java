@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.Codec;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
@@ -81,7 +81,7 @@ final class CacheScenarios extends ContractScenarios {
         JsonNode states =
                 any().call("GET", "/cache-states/" + key).is(200).body().path("states");
         assertEquals(nodes().count(), states.size());
-        assertTrue("ME".contains(states.path("n1").asText()), states.toString());
+        assertTrue("ME".contains(states.path("n1").asString()), states.toString());
         Answer read = reader.call("GET", "/cache/" + key).is(200);
         Answer hit = reader.call("GET", "/cache/" + key).is(200);
         assertTrue(hit.body().path("hit").asBoolean());
@@ -90,15 +90,15 @@ final class CacheScenarios extends ContractScenarios {
             assertEquals("S", read.text("state"));
             JsonNode shared =
                     any().call("GET", "/cache-states/" + key).is(200).body().path("states");
-            assertEquals("S", shared.path("n1").asText());
-            assertEquals("S", shared.path("n2").asText());
-            assertEquals("I", shared.path("n3").asText());
+            assertEquals("S", shared.path("n1").asString());
+            assertEquals("S", shared.path("n2").asString());
+            assertEquals("I", shared.path("n3").asString());
         }
         JsonNode unknown = any().call("GET", "/cache-states/" + fresh("key"))
                 .is(200)
                 .body()
                 .path("states");
-        unknown.forEach(state -> assertEquals("I", state.asText()));
+        unknown.forEach(state -> assertEquals("I", state.asString()));
     }
 
     void linesAreListedInPages() {
@@ -123,7 +123,7 @@ final class CacheScenarios extends ContractScenarios {
             page = node.call("GET", "/cache?limit=2&after=" + after).is(200);
         }
         List<String> keys = lines.stream()
-                .map(line -> line.path("key").asText())
+                .map(line -> line.path("key").asString())
                 .filter(key -> key.startsWith("line-"))
                 .toList();
         assertEquals(3, keys.size());
@@ -131,7 +131,7 @@ final class CacheScenarios extends ContractScenarios {
         assertEquals(
                 numbers.size(),
                 lines.stream()
-                        .filter(line -> line.path("cache").asText().equals(named) && line.has("key_base64"))
+                        .filter(line -> line.path("cache").asString().equals(named) && line.has("key_base64"))
                         .count());
         assertTrue(first.integer("size") >= 3 && first.integer("capacity") > 0);
     }
@@ -142,7 +142,7 @@ final class CacheScenarios extends ContractScenarios {
         assertEquals(nodes().count(), cluster.body().path("members").size());
         long leaders = 0;
         for (JsonNode member : cluster.body().path("members")) {
-            leaders += member.path("role").asText().equals("leader") ? 1 : 0;
+            leaders += member.path("role").asString().equals("leader") ? 1 : 0;
             assertTrue(member.path("live").asBoolean());
         }
         assertEquals(1, leaders);
@@ -177,7 +177,7 @@ final class CacheScenarios extends ContractScenarios {
         String queue = fresh("queue");
         enqueue(queue, "{'body_base64':'aGVsbG8=','headers':{'a':'b'}}");
         JsonNode message = dequeue(queue, "").body().at("/messages/0");
-        assertEquals("aGVsbG8=", message.path("body_base64").asText());
+        assertEquals("aGVsbG8=", message.path("body_base64").asString());
         assertEquals("{\"a\":\"b\"}", message.path("headers").toString());
     }
 
@@ -190,8 +190,8 @@ final class CacheScenarios extends ContractScenarios {
                 "\"" + lock + "\"",
                 () -> acquire(lock, session(), "exclusive", "").is(200));
         JsonNode data = ApiCaller.json(event.substring("data: ".length()));
-        assertEquals("granted", data.path("what").asText());
-        assertEquals("n1", data.path("node").asText());
+        assertEquals("granted", data.path("what").asString());
+        assertEquals("n1", data.path("node").asString());
         assertTrue(data.path("at_ms").asLong() > 0);
         for (int i = 1; i <= nodes().count(); i++) {
             // The first events of each node say who leads.

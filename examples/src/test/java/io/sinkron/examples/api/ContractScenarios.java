@@ -60,7 +60,7 @@ abstract class ContractScenarios {
                 .is(201)
                 .body()
                 .at("/messages/0/id")
-                .asText();
+                .asString();
     }
 
     Answer dequeue(String queue, String fields) {

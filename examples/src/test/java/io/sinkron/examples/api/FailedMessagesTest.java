@@ -200,7 +200,7 @@ class FailedMessagesTest {
                 .is(200)
                 .body()
                 .at("/messages/0/receipt")
-                .asText();
+                .asString();
     }
 
     private void nack(String queue, boolean isDead) throws Exception {

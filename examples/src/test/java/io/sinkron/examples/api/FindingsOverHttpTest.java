@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.cli.Cli;
 import io.sinkron.examples.server.ServerNode;
 import io.sinkron.examples.testkit.ApiCaller;
@@ -99,7 +99,7 @@ class FindingsOverHttpTest {
             api.call("GET", "/health/ready?service=queues").is(503);
             api.call("GET", "/health/ready?service=caches").is(503);
             JsonNode found = api.call("GET", "/findings").is(200).body();
-            assertEquals("critical", found.path("status").asText());
+            assertEquals("critical", found.path("status").asString());
             assertFalse(found.at("/ready/queues").asBoolean());
             assertEquals(
                     "[\"queues\",\"caches\"]", found.at("/findings/0/services").toString());

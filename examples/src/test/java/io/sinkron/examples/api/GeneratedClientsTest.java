@@ -126,7 +126,7 @@ class GeneratedClientsTest {
                 .is(200)
                 .body()
                 .at("/holders/0/token")
-                .asText();
+                .asString();
         assertEquals(
                 List.of(
                         "token " + token,

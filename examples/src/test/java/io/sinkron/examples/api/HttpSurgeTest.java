@@ -94,7 +94,7 @@ class HttpSurgeTest {
                 caller.call("GET", "/locks/held")
                         .body()
                         .at("/holders/0/session")
-                        .asText());
+                        .asString());
         Set<Integer> stored = new HashSet<>();
         while (queue.stats().ready() > 0) {
             queue.receive(100, Duration.ZERO)

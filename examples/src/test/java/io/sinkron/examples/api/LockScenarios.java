@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.Effort;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
 import io.sinkron.examples.testkit.LocalNodes;
@@ -51,7 +51,7 @@ final class LockScenarios extends ContractScenarios {
         assertEquals("exclusive", held.text("mode"));
         assertEquals("default", held.text("owner"));
         Answer refused = acquire(lock, bob, "exclusive", "").is(409, "lock-timeout");
-        assertEquals(alice, refused.body().at("/holders/0/session").asText());
+        assertEquals(alice, refused.body().at("/holders/0/session").asString());
         assertEquals("not_applied", refused.text("outcome"));
         assertTrue(refused.body().path("retryable").asBoolean());
         Answer late = acquire(lock, bob, "shared", ",'wait_ms':150").is(409, "lock-timeout");
@@ -81,7 +81,7 @@ final class LockScenarios extends ContractScenarios {
         Answer all = any().call("POST", "/locks/acquire-all", "{'session':'" + alice + "'," + both)
                 .is(200);
         long token = all.body().at("/locks/0/token").asLong();
-        assertEquals(second, all.body().at("/locks/1/lock").asText());
+        assertEquals(second, all.body().at("/locks/1/lock").asString());
         assertEquals(token, all.body().at("/locks/1/token").asLong());
         any().call("POST", "/locks/acquire-all", "{'session':'" + bob + "'," + both)
                 .is(409, "lock-timeout");
@@ -132,7 +132,7 @@ final class LockScenarios extends ContractScenarios {
                         acquireBody(bob, "exclusive", ",'wait_ms':20000,'owner':'o'"));
         eventually("the waiter is seen", () -> waiters(lock) == 1);
         JsonNode waiter = any().call("GET", "/locks/" + lock).is(200).body().at("/waiters/0");
-        assertEquals(bob, waiter.path("session").asText());
+        assertEquals(bob, waiter.path("session").asString());
         assertEquals(1, waiter.path("position").asInt());
         JsonNode edge = any().call("GET", "/locks-graph").is(200).body().path("edges");
         assertTrue(edge.toString().contains(bob), edge.toString());
@@ -144,7 +144,7 @@ final class LockScenarios extends ContractScenarios {
                         .is(200)
                         .body()
                         .at("/waits/0/lock")
-                        .asText());
+                        .asString());
         release(lock, alice, token).is(200);
         assertEquals("o", waiting.join().is(200).text("owner"));
     }
@@ -170,9 +170,9 @@ final class LockScenarios extends ContractScenarios {
         Answer refused = acquire(left, bob, "exclusive", ",'wait_ms':20000").is(409, "deadlock");
         JsonNode cycle = refused.body().path("cycle");
         assertEquals(2, cycle.size());
-        assertEquals(bob, cycle.at("/0/session").asText());
-        assertEquals(left, cycle.at("/0/waits_for").asText());
-        assertEquals(alice, cycle.at("/0/held_by/session").asText());
+        assertEquals(bob, cycle.at("/0/session").asString());
+        assertEquals(left, cycle.at("/0/waits_for").asString());
+        assertEquals(alice, cycle.at("/0/held_by/session").asString());
         JsonNode remembered = any().call("GET", "/locks-graph").is(200).body().path("deadlocks");
         assertEquals(cycle, remembered.get(remembered.size() - 1).path("cycle"));
         acquire(left, bob, "exclusive", "").is(409, "lock-timeout");
@@ -203,7 +203,7 @@ final class LockScenarios extends ContractScenarios {
         acquire(lock, alice, "exclusive", "").is(200);
         acquire(lock, alice, "exclusive", "").is(200);
         Answer forced = any().call("DELETE", "/locks/" + lock).is(200);
-        assertEquals(alice, forced.body().at("/released/0/session").asText());
+        assertEquals(alice, forced.body().at("/released/0/session").asString());
         assertTrue(any().call("DELETE", "/locks/" + lock)
                 .is(200)
                 .body()
@@ -243,7 +243,7 @@ final class LockScenarios extends ContractScenarios {
                 any().call("GET", "/jobs?limit=1&prefix=" + prefix).is(200).text("next");
         Answer second =
                 any().call("GET", "/jobs?prefix=" + prefix + "&after=" + next).is(200);
-        assertEquals(prefix + "b", second.body().at("/jobs/0/name").asText());
+        assertEquals(prefix + "b", second.body().at("/jobs/0/name").asString());
         any().call("POST", path + "/run").is(409, "job-state");
         any().call("DELETE", path).is(409, "job-state");
         any().call("POST", path + "/resume").is(200);
@@ -264,7 +264,7 @@ final class LockScenarios extends ContractScenarios {
             assertTrue(page.body().path("sessions").size() <= 2);
             page.body()
                     .path("sessions")
-                    .forEach(each -> seen.add(each.path("session").asText()));
+                    .forEach(each -> seen.add(each.path("session").asString()));
             after = page.text("next");
             if (after.isEmpty()) {
                 break;
@@ -281,11 +281,11 @@ final class LockScenarios extends ContractScenarios {
         }
         String query = "/locks?prefix=" + prefix.replace("/", "%2F") + "&limit=2";
         Answer first = any().call("GET", query).is(200);
-        assertEquals(prefix + "a", first.body().at("/locks/0/lock").asText());
+        assertEquals(prefix + "a", first.body().at("/locks/0/lock").asString());
         assertEquals(2, first.body().path("locks").size());
         Answer second = any().call("GET", query + "&after=" + first.text("next").replace("/", "%2F"))
                 .is(200);
-        assertEquals(prefix + "c", second.body().at("/locks/0/lock").asText());
+        assertEquals(prefix + "c", second.body().at("/locks/0/lock").asString());
         assertFalse(second.body().has("next"));
     }
 

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.MissingNode;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
@@ -31,8 +31,8 @@ final class MemberScenarios extends ContractScenarios {
         assertTrue(unready.body().path("reasons").toString().contains("not joined"), unready::toString);
         joiner.caller().call("POST", "/sessions").is(503, "unavailable");
 
-        assertEquals("learner", add("m1", joiner.address(), false).path("role").asText());
-        assertEquals("learner", add("m1", joiner.address(), false).path("role").asText(), "asked for again");
+        assertEquals("learner", add("m1", joiner.address(), false).path("role").asString());
+        assertEquals("learner", add("m1", joiner.address(), false).path("role").asString(), "asked for again");
         eventually(
                 "the learner serves",
                 () -> joiner.caller().call("GET", "/health/ready").isSuccess());
@@ -44,7 +44,7 @@ final class MemberScenarios extends ContractScenarios {
         JsonNode voter = add("m1", joiner.address(), true);
         assertTrue(voter.path("voter").asBoolean(), voter::toString);
         assertTrue(voter.path("live").asBoolean(), voter::toString);
-        assertEquals(joiner.address(), voter.path("address").asText());
+        assertEquals(joiner.address(), voter.path("address").asString());
 
         Answer left = any().call("DELETE", "/cluster/members/m1" + PATIENT).is(200);
         assertTrue(member("m1", left.body()).isMissingNode(), left::toString);
@@ -73,7 +73,7 @@ final class MemberScenarios extends ContractScenarios {
 
     private static JsonNode member(String id, JsonNode body) {
         for (JsonNode member : body.path("members")) {
-            if (member.path("id").asText().equals(id)) {
+            if (member.path("id").asString().equals(id)) {
                 return member;
             }
         }
@@ -84,7 +84,7 @@ final class MemberScenarios extends ContractScenarios {
         String body = "{'id':'m2','address':'127.0.0.1:1','http':''}";
         any().call("POST", "/cluster/members?timeout_ms=500", body).is(504, "outcome-unknown");
         JsonNode waited = member("m2", any().call("GET", "/cluster").is(200).body());
-        assertEquals("learner", waited.path("role").asText(), waited::toString);
+        assertEquals("learner", waited.path("role").asString(), waited::toString);
         any().call("POST", "/cluster/members", body.replace("m2", "m3")).is(409, "change-in-progress");
         any().call("DELETE", "/cluster/members/n1").is(409, "change-in-progress");
         Answer left = any().call("DELETE", "/cluster/members/m2").is(200);
@@ -144,7 +144,7 @@ final class MemberScenarios extends ContractScenarios {
             String raw = "GET /locks/\"\u00fc|?at=n" + i + " HTTP/1.1\r\nHost: localhost\r\n\r\n";
             try (RawConnection client = new RawConnection(nodes().httpPort(0))) {
                 String body = client.send(raw).read().body();
-                assertEquals("\"\u00fc|", ApiCaller.json(body).path("lock").asText());
+                assertEquals("\"\u00fc|", ApiCaller.json(body).path("lock").asString());
             }
         }
         any().call("GET", "/events?at=n" + (nodes().count() + 1)).is(400, "bad-request");

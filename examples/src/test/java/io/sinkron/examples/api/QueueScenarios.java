@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.RawConnection;
@@ -25,7 +25,7 @@ final class QueueScenarios extends ContractScenarios {
     }
 
     private Answer receipts(String queue, String verb, JsonNode delivery, String more) {
-        String body = "{'receipts':['" + delivery.path("receipt").asText() + "']" + more + "}";
+        String body = "{'receipts':['" + delivery.path("receipt").asString() + "']" + more + "}";
         return any().call("POST", "/queues/" + queue + "/" + verb, body).is(200);
     }
 
@@ -36,10 +36,10 @@ final class QueueScenarios extends ContractScenarios {
         Answer got = dequeue(queue, "'max':10");
         JsonNode first = got.body().at("/messages/0");
         JsonNode second = got.body().at("/messages/1");
-        assertEquals("/wA=", first.path("body_base64").asText());
+        assertEquals("/wA=", first.path("body_base64").asString());
         assertEquals(9, first.path("priority").asInt());
-        assertEquals("plain", second.path("body").asText());
-        assertEquals("1", second.at("/headers/a").asText());
+        assertEquals("plain", second.path("body").asString());
+        assertEquals("1", second.at("/headers/a").asString());
         assertTrue(second.path("visible_until_ms").asLong()
                 > second.path("enqueued_at_ms").asLong());
         assertEquals(2, stats(queue).path("in_flight").asInt());
@@ -56,7 +56,7 @@ final class QueueScenarios extends ContractScenarios {
         assertEquals(0, stats(queue).path("oldest_age_ms").asInt());
         Answer nonsense = any().call("POST", "/queues/" + queue + "/ack", "{'receipts':['nonsense']}")
                 .is(200);
-        assertEquals("nonsense", nonsense.body().at("/stale/0").asText());
+        assertEquals("nonsense", nonsense.body().at("/stale/0").asString());
     }
 
     void aPostponedMessageComesLaterAndHasNotFailed() {
@@ -82,7 +82,7 @@ final class QueueScenarios extends ContractScenarios {
         Answer full = any().call(
                         "POST", "/queues/" + queue + "/enqueue", "{'messages':[{'body':'" + "x".repeat(300) + "'}]}")
                 .is(429, "queue-full");
-        assertTrue(full.body().path("detail").asText().contains("maxBytes of 1000"));
+        assertTrue(full.body().path("detail").asString().contains("maxBytes of 1000"));
         enqueue(queue, "{'body':'2'}");
     }
 
@@ -148,23 +148,23 @@ final class QueueScenarios extends ContractScenarios {
                 .is(200)
                 .body()
                 .at("/messages/0");
-        assertEquals(queue, letter.at("/headers/sinkron-dead-queue").asText());
+        assertEquals(queue, letter.at("/headers/sinkron-dead-queue").asString());
         assertEquals(0, letter.path("deliveries").asInt());
         assertEquals(1, stats(queue).path("dead").asInt());
         any().call("POST", "/queues/" + dead + "/redrive", "{'to':'" + queue + "','ids':['unknown']}")
                 .is(200);
         assertEquals(1, stats(dead).path("ready").asInt());
-        String selected = "'ids':['" + letter.path("id").asText() + "']";
+        String selected = "'ids':['" + letter.path("id").asString() + "']";
         any().call("POST", "/queues/" + dead + "/redrive", "{'to':'" + queue + "'," + selected + "}")
                 .is(200);
         assertEquals(
                 "poison",
-                dequeue(queue, "'wait_ms':10000").body().at("/messages/0/body").asText());
+                dequeue(queue, "'wait_ms':10000").body().at("/messages/0/body").asString());
         enqueue(queue, "{'body':'second'}");
         receipts(queue, "nack", dequeue(queue, "").body().at("/messages/0"), ",'dead_letter':true,'reason':'no use'");
         assertEquals(
                 "second",
-                dequeue(dead, "'wait_ms':10000").body().at("/messages/0/body").asText());
+                dequeue(dead, "'wait_ms':10000").body().at("/messages/0/body").asString());
     }
 
     void deadLettersStayVisibleUntilAQueueHasRoom() throws Exception {
@@ -187,7 +187,7 @@ final class QueueScenarios extends ContractScenarios {
                 .is(200)
                 .body()
                 .at("/messages/1");
-        assertEquals(queue, waiting.at("/headers/sinkron-dead-queue").asText());
+        assertEquals(queue, waiting.at("/headers/sinkron-dead-queue").asString());
         any().call("PUT", "/queues/" + queue, "{'dead_letter':'" + roomy + "'}").is(200);
         eventually("the new dead-letter queue takes over", () -> {
             Answer moved = any().call("GET", "/queues/" + roomy);
@@ -211,13 +211,13 @@ final class QueueScenarios extends ContractScenarios {
                         .body();
                 assertTrue(list.path("queues").size() <= 2);
                 for (JsonNode each : list.path("queues")) {
-                    seen.add(each.path("queue").asText());
+                    seen.add(each.path("queue").asString());
                     if (seen.size() <= 5) {
-                        assertEquals(stats(each.path("queue").asText()).path("owner"), each.path("owner"));
+                        assertEquals(stats(each.path("queue").asString()).path("owner"), each.path("owner"));
                         assertEquals(1, each.path("ready").asInt());
                     }
                 }
-                after = list.path("next").asText();
+                after = list.path("next").asString();
             }
             assertEquals(
                     List.of(prefix + "-0", prefix + "-1", prefix + "-2", prefix + "-3", prefix + "-4"),
@@ -241,9 +241,9 @@ final class QueueScenarios extends ContractScenarios {
                         .is(200)
                         .body();
                 list.path("messages")
-                        .forEach(each -> seen.append(each.path("body").asText().charAt(0)));
+                        .forEach(each -> seen.append(each.path("body").asString().charAt(0)));
                 seen.append(list.has("next") ? "," : ".");
-                after = list.path("next").asText();
+                after = list.path("next").asString();
             }
             assertEquals("601,234,5.", seen.toString(), "three fit into a mebibyte");
         }
@@ -268,7 +268,7 @@ final class QueueScenarios extends ContractScenarios {
         String id = enqueue(queue, "{'body':'1','dedup_id':'d'}");
         Answer again = any().call("POST", "/queues/" + queue + "/enqueue", "{'messages':[{'body':'2','dedup_id':'d'}]}")
                 .is(201);
-        assertEquals(id, again.body().at("/messages/0/id").asText());
+        assertEquals(id, again.body().at("/messages/0/id").asString());
         assertTrue(again.body().at("/messages/0/deduplicated").asBoolean());
         String body = "{'messages':[{'body':'3'}]}";
         Answer first = any().call("POST", "/queues/" + queue + "/enqueue", body, "Idempotency-Key", "k")
@@ -303,14 +303,14 @@ final class QueueScenarios extends ContractScenarios {
                 .body()
                 .path("paused")
                 .asBoolean());
-        assertEquals("now", dequeue(queue, "").body().at("/messages/0/body").asText());
+        assertEquals("now", dequeue(queue, "").body().at("/messages/0/body").asString());
         assertEquals(
                 "now",
                 any().call("GET", "/queues/" + queue + "/messages?state=in_flight")
                         .is(200)
                         .body()
                         .at("/messages/0/body")
-                        .asText());
+                        .asString());
     }
 
     void oneDelayedMessageIsRescheduledOrCancelled() {
@@ -322,7 +322,7 @@ final class QueueScenarios extends ContractScenarios {
         assertFalse(flag(any().call("DELETE", never), "cancelled"));
         assertFalse(flag(any().call("POST", never + "/reschedule", "{'delay_ms':0}"), "rescheduled"));
         JsonNode message = dequeue(queue, "").body().at("/messages/0");
-        assertEquals("early", message.path("body").asText());
+        assertEquals("early", message.path("body").asString());
         assertFalse(flag(any().call("DELETE", early), "cancelled"), "it is with its consumer");
         receipts(queue, "ack", message, "");
         JsonNode now = stats(queue);
@@ -342,7 +342,7 @@ final class QueueScenarios extends ContractScenarios {
         Thread.sleep(200);
         enqueue(queue, "{'body':'at last'}");
         assertEquals(
-                "at last", waiting.join().is(200).body().at("/messages/0/body").asText());
+                "at last", waiting.join().is(200).body().at("/messages/0/body").asString());
         long began = System.nanoTime();
         Answer none = any().call("POST", "/queues/" + queue + "/dequeue?timeout_ms=200", "{'wait_ms':20000}")
                 .is(200);
@@ -377,7 +377,7 @@ final class QueueScenarios extends ContractScenarios {
         }
         enqueue(queue, "{'body':'x'}");
         JsonNode message = dequeue(queue, "'wait_ms':10000").body().at("/messages/0");
-        assertEquals("x", message.path("body").asText());
+        assertEquals("x", message.path("body").asString());
         assertEquals(1, message.path("deliveries").asInt(), "what nobody got doesn't count");
     }
 

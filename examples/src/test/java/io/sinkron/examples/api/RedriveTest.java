@@ -54,7 +54,7 @@ class RedriveTest {
         assertEquals(
                 List.of(1L, 1L, 1L), List.of(rest.integer("redriven"), rest.integer("skipped"), rest.integer("ready")));
         assertEquals(
-                "The queue 'gone' does not exist", rest.body().at("/reasons/0").asText());
+                "The queue 'gone' does not exist", rest.body().at("/reasons/0").asString());
         assertTrue(rest.body().path("complete").asBoolean());
         api.call("POST", "/queues/absent/redrive", "{}").is(404, "no-such-queue");
     }

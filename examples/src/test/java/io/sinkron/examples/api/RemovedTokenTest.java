@@ -59,7 +59,7 @@ class RemovedTokenTest {
         String session = ApiCaller.json(
                         post(token, "/sessions", "{'ttl_ms':600000}").join().body())
                 .path("session")
-                .asText();
+                .asString();
         return post(
                 token,
                 "/locks/stock/acquire" + query,

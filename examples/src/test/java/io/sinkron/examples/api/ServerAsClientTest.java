@@ -4,7 +4,7 @@ import static io.sinkron.examples.api.ContractScenarios.acquireBody;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.Codec;
 import io.sinkron.FreePorts;
 import io.sinkron.cache.CoherentCache;
@@ -99,7 +99,7 @@ class ServerAsClientTest {
     private void job(String name) {
         String path = "/jobs/" + name;
         assertTrue(ok("POST", path + "/pause").body().path("paused").asBoolean());
-        assertEquals(name, ok("GET", "/jobs").body().at("/jobs/0/name").asText());
+        assertEquals(name, ok("GET", "/jobs").body().at("/jobs/0/name").asString());
         ok("POST", path + "/resume");
         ok("POST", path + "/run");
         assertTrue(ok("GET", path).body().has("run_requested_at_ms"));
@@ -174,10 +174,10 @@ class ServerAsClientTest {
                 ok("POST", "/locks/acquire-all", of + "'locks':[{'name':'b','mode':'exclusive'}]}");
             }
         });
-        assertEquals("b", ok("GET", "/locks").body().at("/locks/0/lock").asText());
+        assertEquals("b", ok("GET", "/locks").body().at("/locks/0/lock").asString());
         assertEquals(
                 "b",
-                ok("GET", "/sessions/" + session).body().at("/holds/0/lock").asText());
+                ok("GET", "/sessions/" + session).body().at("/holds/0/lock").asString());
         assertEquals(1, ok("DELETE", "/locks/b").body().path("released").size());
         long held = ok("POST", "/locks/c/acquire", acquireBody(session, "exclusive", ""))
                 .integer("token");
@@ -192,7 +192,7 @@ class ServerAsClientTest {
         JsonNode sent = ok(
                         "POST", "/queues/q/enqueue", "{'messages':[{'body':'now'},{'body':'later','delay_ms':600000}]}")
                 .body();
-        String later = "/queues/q/messages/" + sent.at("/messages/1/id").asText();
+        String later = "/queues/q/messages/" + sent.at("/messages/1/id").asString();
         assertTrue(ok("POST", later + "/reschedule", "{'delay_ms':500000}")
                 .body()
                 .path("rescheduled")
@@ -202,7 +202,7 @@ class ServerAsClientTest {
         ok("POST", "/queues/q/resume");
         assertEquals(
                 "now",
-                ok("GET", "/queues/q/messages").body().at("/messages/0/body").asText());
+                ok("GET", "/queues/q/messages").body().at("/messages/0/body").asString());
         String first = receive();
         ok("POST", "/queues/q/extend", first + ",'visibility_timeout_ms':600000}");
         ok("POST", "/queues/q/postpone", "{'receipts':['r'],'delay_ms':5}");
@@ -218,7 +218,7 @@ class ServerAsClientTest {
     /** Receives a message, and returns the start of a body that names its receipt. */
     private String receive() {
         JsonNode got = ok("POST", "/queues/q/dequeue", "{'wait_ms':30000}").body();
-        return "{'receipts':['" + got.at("/messages/0/receipt").asText() + "']";
+        return "{'receipts':['" + got.at("/messages/0/receipt").asString() + "']";
     }
 
     private void cache() throws InterruptedException {

@@ -3,7 +3,7 @@ package io.sinkron.examples.api;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.Specification;
 import java.util.List;
@@ -26,10 +26,10 @@ class SpecificationTest {
         assertEquals(List.of(), placesWhere(node -> {
             boolean isSmall = node.has("maximum")
                     ? node.path("maximum").canConvertToInt()
-                    : node.path("format").asText().equals("int32");
-            return node.path("type").asText().equals("integer")
+                    : node.path("format").asString().equals("int32");
+            return node.path("type").asString().equals("integer")
                     && !isSmall
-                    && !node.path("format").asText().equals("int64");
+                    && !node.path("format").asString().equals("int64");
         }));
     }
 

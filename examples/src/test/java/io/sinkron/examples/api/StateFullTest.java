@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
@@ -53,13 +53,13 @@ class StateFullTest {
         assertEquals(1 << 20, state.path("budget_bytes").asInt());
         assertTrue(state.path("full").asBoolean(), state::toString);
         assertTrue(state.path("by_kind").path("messages").asInt() > sent * BODY_BYTES, state::toString);
-        assertEquals("q", state.path("largest_queues").path(0).path("name").asText());
-        assertTrue(answer.body().path("detail").asText().contains("largest: queue 'q'"), answer.body()::toString);
+        assertEquals("q", state.path("largest_queues").path(0).path("name").asString());
+        assertTrue(answer.body().path("detail").asString().contains("largest: queue 'q'"), answer.body()::toString);
         JsonNode open = caller.call("GET", "/health/ready").body().path("state");
         assertTrue(open.has("bytes") && !open.has("largest_queues"), "a route without a token shows no names");
         ApiCaller.Answer put = caller.call("POST", "/cache/k", "{'value':'v'}");
         put.is(503, "unavailable");
-        assertEquals("state-full", put.body().path("reason").asText());
+        assertEquals("state-full", put.body().path("reason").asString());
         assertThrows(StateFullException.class, () -> node.cache().put(Bytes.utf8("k"), Bytes.utf8("v")));
         assertThrows(
                 QueueFullException.class, () -> node.queue("q", Codec.bytes()).send(new byte[1]));
@@ -68,7 +68,7 @@ class StateFullTest {
                 caller.call("POST", "/queues/q/dequeue", "{'max':100}").body().path("messages");
         assertEquals(sent, messages.size());
         for (JsonNode message : messages) {
-            String receipts = "{'receipts':['" + message.path("receipt").asText() + "']}";
+            String receipts = "{'receipts':['" + message.path("receipt").asString() + "']}";
             caller.call("POST", "/queues/q/ack", receipts).is(200);
         }
         caller.call("POST", "/queues/q/enqueue", enqueue).is(201);

@@ -3,7 +3,7 @@ package io.sinkron.examples.cli;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.Codec;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.LocalNodes;
@@ -114,14 +114,14 @@ class ClientCommandsTest {
         assertEquals(0, send(text.getBytes(StandardCharsets.UTF_8), "queue", "send", "text", "-"));
         assertEquals(
                 List.of("one", "", "a\rb", "\u0085grün"),
-                nodes.node(0).call("GET", "/queues/text/messages").body().findValuesAsText("body"));
+                nodes.node(0).call("GET", "/queues/text/messages").body().findValuesAsString("body"));
         byte[] mixed = {(byte) 0xEF, (byte) 0xBB, (byte) 0xBF, 'a', '\r', '\n', (byte) 0xFF, '\n'};
         assertEquals(2, send(mixed, "queue", "send", "refused", "-"));
         assertTrue(err.contains("line 2 of the standard input is not UTF-8") && err.contains("--raw"), err);
         assertEquals(0, send(mixed, "queue", "send", "--raw", "bytes", "-"));
         JsonNode sent = nodes.node(0).call("GET", "/queues/bytes/messages").body();
-        assertEquals("\uFEFFa\r", sent.at("/messages/0/body").asText());
-        assertEquals("/w==", sent.at("/messages/1/body_base64").asText());
+        assertEquals("\uFEFFa\r", sent.at("/messages/0/body").asString());
+        assertEquals("/w==", sent.at("/messages/1/body_base64").asString());
     }
 
     @Test
@@ -285,7 +285,7 @@ class ClientCommandsTest {
         assertEquals(
                 List.of("c\nd 1", "last 1"),
                 messages.stream()
-                        .map(message -> message.path("body").asText() + " " + message.path("deliveries"))
+                        .map(message -> message.path("body").asString() + " " + message.path("deliveries"))
                         .toList());
     }
 

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.DockerFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -22,7 +22,7 @@ class DockerFilesTest {
     void everyPortIsPublishedOnLoopbackOnlyAndCanBeChanged() throws IOException {
         for (JsonNode service : DockerFiles.compose().get("services")) {
             for (JsonNode mapping : service.path("ports")) {
-                assertTrue(mapping.asText().matches("127\\.0\\.0\\.1:\\$\\{\\w+_PORT:-\\d+}:\\d+"), mapping::asText);
+                assertTrue(mapping.asString().matches("127\\.0\\.0\\.1:\\$\\{\\w+_PORT:-\\d+}:\\d+"), mapping::asString);
             }
         }
     }
@@ -43,15 +43,15 @@ class DockerFilesTest {
     @Test
     void membersListenOnAllAddressesOfTheirContainer() throws IOException {
         JsonNode environment = DockerFiles.compose().get("x-environment");
-        assertEquals("0.0.0.0:7401", environment.path("SINKRON_BIND").asText());
-        assertEquals("0.0.0.0:8081", environment.path("SINKRON_HTTP").asText());
+        assertEquals("0.0.0.0:7401", environment.path("SINKRON_BIND").asString());
+        assertEquals("0.0.0.0:8081", environment.path("SINKRON_HTTP").asString());
     }
 
     @Test
     void composeIsInsecureAndTheImageIsNot() throws IOException {
         assertEquals(
                 "true",
-                DockerFiles.compose().at("/x-environment/SINKRON_INSECURE").asText());
+                DockerFiles.compose().at("/x-environment/SINKRON_INSECURE").asString());
         assertFalse(DockerFiles.environment().containsKey("SINKRON_INSECURE"));
     }
 

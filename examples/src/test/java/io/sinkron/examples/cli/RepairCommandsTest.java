@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertLinesMatch;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
@@ -119,7 +119,7 @@ class RepairCommandsTest {
                 "value    0.01\\u001b[2J");
         assertEquals(
                 "7.50",
-                json("cache show products Y29mZmVl --key-base64").path("value").asText());
+                json("cache show products Y29mZmVl --key-base64").path("value").asString());
         assertPrints("cache remove products tea", "Removed the key 'tea' from 'products'.");
         assertEquals(Optional.empty(), products.get("tea"));
         assertPrints("cache remove products tea", "The cache 'products' has no key 'tea'; nothing was removed.");
@@ -218,9 +218,9 @@ class RepairCommandsTest {
 
         release += readers.get(0).join().fencingToken();
         assertTrue(run(1, release).contains("--holder"));
-        String session = json("lock show report").at("/holders/0/session").asText();
+        String session = json("lock show report").at("/holders/0/session").asString();
         run(0, release + " --holder " + session + "/first");
-        assertEquals(List.of("second"), json("lock show report").findValuesAsText("owner"));
+        assertEquals(List.of("second"), json("lock show report").findValuesAsString("owner"));
         readers.get(1).join().close();
     }
 
@@ -230,7 +230,7 @@ class RepairCommandsTest {
         sms.send("hello");
         sms.receive(1, Duration.ZERO).get(0).reject("bounced");
         awaitEndOf(() -> json("queue stats sms").path("moving").asInt() > 0);
-        String dead = json("queue stats sms").at("/settings/dead_letter").asText();
+        String dead = json("queue stats sms").at("/settings/dead_letter").asString();
         assertPrints("queue redrive " + dead, "Redrove 1 message from 'sinkron:dead:sms' to its queue.");
         assertEquals("hello", sms.receive(1, Duration.ofSeconds(20)).get(0).value());
         List.of("sms", dead).forEach(node.queues()::drop);
@@ -257,7 +257,7 @@ class RepairCommandsTest {
                 "There are more; raise --max.");
 
         assertPrints("queue pause mails", "Paused 'mails', with 0 messages ready and 0 in flight.");
-        String id = json("queue peek mails-dead").at("/messages/3/id").asText();
+        String id = json("queue peek mails-dead").at("/messages/3/id").asString();
         assertTrue(run(0, "queue redrive mails-dead " + id)
                 .startsWith("Redrove 1 message from 'mails-dead' to its queue."));
         assertEquals(

@@ -1,6 +1,6 @@
 package io.sinkron.examples.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -112,7 +112,7 @@ final class ServerSurface {
                 addAnswer(document, route + " " + answer.getKey(), answer.getValue());
             } else if (!OF_EVERY_ROUTE.contains(answer.getKey())) {
                 lines.add(route + " " + answer.getKey() + " "
-                        + answer.getValue().path("$ref").asText().replaceAll(".*/", ""));
+                        + answer.getValue().path("$ref").asString().replaceAll(".*/", ""));
             }
         }
     }
@@ -121,7 +121,7 @@ final class ServerSurface {
         for (JsonNode each : owner.path("parameters")) {
             JsonNode parameter = resolved(document, each);
             String name =
-                    parameter.path("in").asText() + " " + parameter.path("name").asText();
+                    parameter.path("in").asString() + " " + parameter.path("name").asString();
             addFields(document, route, name, parameter.path("schema"), true);
             if (parameter.path("required").asBoolean()) {
                 lines.add(NEEDS + route + " | " + name);
@@ -131,12 +131,12 @@ final class ServerSurface {
 
     private void addAnswer(JsonNode document, String answer, JsonNode declared) {
         lines.add(answer);
-        declared.path("headers").fieldNames().forEachRemaining(header -> lines.add(answer + " header " + header));
+        declared.path("headers").propertyNames().forEach(header -> lines.add(answer + " header " + header));
         declared.path("content").forEach(media -> addFields(document, answer, "", media.path("schema"), false));
     }
 
     private void addFields(JsonNode document, String owner, String field, JsonNode declared, boolean isInput) {
-        if (declared.path("$ref").asText().endsWith("/Problem")) {
+        if (declared.path("$ref").asString().endsWith("/Problem")) {
             return;
         }
         JsonNode schema = resolved(document, declared);
@@ -144,12 +144,12 @@ final class ServerSurface {
         if (!field.isEmpty() && schema.has("type")) {
             lines.add(place + " is " + schema.path("type").toString().replace("\"", ""));
         }
-        schema.path("enum").forEach(value -> lines.add(place + " = " + value.asText()));
+        schema.path("enum").forEach(value -> lines.add(place + " = " + value.asString()));
         if (schema.has("const")) {
-            lines.add(place + " = " + schema.path("const").asText());
+            lines.add(place + " = " + schema.path("const").asString());
         }
         for (JsonNode required : schema.path("required")) {
-            String inner = field + "." + required.asText();
+            String inner = field + "." + required.asString();
             lines.add(
                     isInput
                             ? NEEDS + (field.isEmpty() ? owner.replace(" takes", "") : place + " is object") + " | "
@@ -169,7 +169,7 @@ final class ServerSurface {
 
     private static JsonNode resolved(JsonNode document, JsonNode node) {
         return node.has("$ref")
-                ? resolved(document, document.at(node.path("$ref").asText().substring(1)))
+                ? resolved(document, document.at(node.path("$ref").asString().substring(1)))
                 : node;
     }
 }

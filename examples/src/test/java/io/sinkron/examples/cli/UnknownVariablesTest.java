@@ -2,8 +2,8 @@ package io.sinkron.examples.cli;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Program;
 import java.nio.file.Path;
@@ -70,10 +70,10 @@ class UnknownVariablesTest {
         try (Program server = Program.start(List.of(), code, environment, "server")) {
             server.awaitLine(line -> line.contains("ready node=n1"), PATIENCE);
             JsonNode warning = new ObjectMapper().readTree(server.awaitLine(line -> line.contains("BUGDET"), PATIENCE));
-            assertEquals("WARN", warning.get("level").asText());
+            assertEquals("WARN", warning.get("level").asString());
             assertEquals(
                     warnings(environment),
-                    List.of(warning.get("formattedMessage").asText()));
+                    List.of(warning.get("formattedMessage").asString()));
         }
     }
 

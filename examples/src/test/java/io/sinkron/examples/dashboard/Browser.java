@@ -2,8 +2,8 @@ package io.sinkron.examples.dashboard;
 
 import static org.junit.jupiter.api.Assertions.fail;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 import io.sinkron.examples.testkit.LocalNodes;
 import java.io.File;
 import java.io.IOException;
@@ -105,7 +105,7 @@ final class Browser {
         await("the driver's port", () -> {
             try {
                 JsonNode session = post("/session", Map.of("capabilities", Map.of("alwaysMatch", wanted)));
-                url += "/session/" + session.path("sessionId").asText();
+                url += "/session/" + session.path("sessionId").asString();
                 return true;
             } catch (ConnectException notYet) {
                 return false;
@@ -135,7 +135,7 @@ final class Browser {
     /** Returns the text of each element that a selector finds. */
     List<String> texts(String selector) throws Exception {
         List<String> texts = new ArrayList<>();
-        evaluate("all(arguments[0]).map(each => each.textContent)", selector).forEach(text -> texts.add(text.asText()));
+        evaluate("all(arguments[0]).map(each => each.textContent)", selector).forEach(text -> texts.add(text.asString()));
         return texts;
     }
 
@@ -159,21 +159,21 @@ final class Browser {
                 () -> evaluate(find, selector, text).isObject());
         JsonNode element = evaluate(find, selector, text);
         evaluate("arguments[0].scrollIntoView({block: 'center'})", element);
-        post("/element/" + element.elements().next().asText() + "/click", Map.of());
+        post("/element/" + element.iterator().next().asString() + "/click", Map.of());
     }
 
     /** Presses keys in the element that has the focus. */
     void press(String keys) throws Exception {
         JsonNode focus = evaluate("document.activeElement");
-        post("/element/" + focus.elements().next().asText() + "/value", Map.of("text", keys));
+        post("/element/" + focus.iterator().next().asString() + "/value", Map.of("text", keys));
     }
 
     /** Returns what scripts have thrown and the page's policy has refused since the last call. */
     List<String> errors() throws Exception {
         List<String> errors = new ArrayList<>();
         for (JsonNode entry : post("/se/log", Map.of("type", "browser"))) {
-            if (!entry.path("source").asText().equals("network")) {
-                errors.add(entry.path("message").asText());
+            if (!entry.path("source").asString().equals("network")) {
+                errors.add(entry.path("message").asString());
             }
         }
         return errors;
@@ -182,7 +182,7 @@ final class Browser {
     /** Saves a picture of the window. */
     void picture(Path file) throws Exception {
         JsonNode shot = devTools("Page.captureScreenshot", Map.of());
-        Files.write(file, Base64.getDecoder().decode(shot.path("data").asText()));
+        Files.write(file, Base64.getDecoder().decode(shot.path("data").asString()));
     }
 
     /** Waits until a condition holds. */
@@ -224,7 +224,7 @@ final class Browser {
         }
         JsonNode value = JSON.readTree(response.body()).path("value");
         if (response.statusCode() != 200) {
-            throw new IOException(response.uri() + ": " + value.path("message").asText());
+            throw new IOException(response.uri() + ": " + value.path("message").asString());
         }
         return value;
     }

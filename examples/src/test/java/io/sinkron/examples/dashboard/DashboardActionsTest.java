@@ -262,7 +262,7 @@ class DashboardActionsTest extends BrowserTest {
         browser.awaitText(".queue h2", "100%");
         browser.evaluate("all('.skip')[0].focus()");
         browser.press(Browser.ENTER);
-        assertEquals("page", browser.evaluate("document.activeElement.id").asText());
+        assertEquals("page", browser.evaluate("document.activeElement.id").asString());
 
         browser.click(".queue button", "Messages");
         browser.click(PANEL_BUTTON, "Select page");
@@ -271,12 +271,12 @@ class DashboardActionsTest extends BrowserTest {
         browser.press("1");
         browser.press(Browser.ESCAPE);
         awaitNone("dialog");
-        assertEquals("#queues/100%", browser.evaluate("location.hash").asText());
+        assertEquals("#queues/100%", browser.evaluate("location.hash").asString());
         assertFalse(browser.texts("#details input:checked").isEmpty());
         browser.press(Browser.ESCAPE);
         assertEquals(
                 "Messages",
-                browser.evaluate("document.activeElement.textContent").asText());
+                browser.evaluate("document.activeElement.textContent").asString());
     }
 
     /**

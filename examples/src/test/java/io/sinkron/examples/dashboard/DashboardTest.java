@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.Bytes;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
@@ -754,7 +754,7 @@ class DashboardTest extends BrowserTest {
                 browser.awaitText("td", "follower");
                 assertEquals(
                         url + (end.isEmpty() ? "/" : end) + "?a=b#cluster",
-                        browser.evaluate("location.href").asText());
+                        browser.evaluate("location.href").asString());
             }
             assertEquals(
                     List.of(),
@@ -769,7 +769,7 @@ class DashboardTest extends BrowserTest {
         List<String> texts = new ArrayList<>();
         browser.evaluate("all('button:not(.link, .quiet, .first, .next)').filter(each => each.checkVisibility())"
                         + ".map(each => each.textContent)")
-                .forEach(text -> texts.add(text.asText()));
+                .forEach(text -> texts.add(text.asString()));
         return texts;
     }
 

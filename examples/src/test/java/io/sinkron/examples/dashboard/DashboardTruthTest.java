@@ -3,7 +3,7 @@ package io.sinkron.examples.dashboard;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Specification;
 import java.util.ArrayList;
@@ -82,7 +82,7 @@ class DashboardTruthTest extends BrowserTest {
             browser.awaitText(".grid tbody tr:first-child", keys.get(shown.size() + 1));
             for (JsonNode row : browser.evaluate(
                     "all('.grid tbody tr').map(row => [...row.cells].map(cell => cell.textContent))")) {
-                String key = row.get(0).asText();
+                String key = row.get(0).asString();
                 JsonNode states = scenes.call("GET", "/cache-states/" + key).path("states");
                 for (int node = 1; node <= 3; node++) {
                     assertEquals(states.get("n" + node), row.get(node), key + " at n" + node);

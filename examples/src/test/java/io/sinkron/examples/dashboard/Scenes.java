@@ -2,7 +2,7 @@ package io.sinkron.examples.dashboard;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.ApiCaller;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -49,7 +49,7 @@ record Scenes(ApiCaller api) {
     }
 
     List<String> holders(String lock) {
-        return call("GET", "/locks/" + lock).path("holders").findValuesAsText("owner");
+        return call("GET", "/locks/" + lock).path("holders").findValuesAsString("owner");
     }
 
     static List<String> bodies(String queue, int from, int to) {

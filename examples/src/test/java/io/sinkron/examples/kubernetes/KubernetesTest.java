@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 import io.sinkron.Manual;
 import io.sinkron.examples.testkit.Release;
 import java.io.InputStream;
@@ -414,6 +414,6 @@ class KubernetesTest {
 
     private void assertMessages(String... expected) throws Exception {
         JsonNode page = new YAMLMapper().readTree(members.run(CLI + "queue peek jobs --json"));
-        assertEquals(List.of(expected), page.findValuesAsText("body"));
+        assertEquals(List.of(expected), page.findValuesAsString("body"));
     }
 }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.sync.RedisCommands;
 import io.lettuce.core.codec.StringCodec;
@@ -146,7 +146,7 @@ class MigrationTest {
     @Test
     void aLongUncommittedTailLosesToANewerTerm() throws Exception {
         servers.start(oldCode, old, oldOptions, 1, 2, 3);
-        int leader = servers.call(1, "GET /cluster", "").path("leader").asText().charAt(1) - '0';
+        int leader = servers.call(1, "GET /cluster", "").path("leader").asString().charAt(1) - '0';
         int[] others = IntStream.of(1, 2, 3).filter(node -> node != leader).toArray();
         String tail = "{'ttl_ms':3600000,'label':'never acknowledged'}";
         servers.call(leader, "POST /queues/q/enqueue", KEYED);
@@ -169,7 +169,7 @@ class MigrationTest {
         servers.start(Program.PRESENT, target, newOptions, leader, others[1]);
         assertEquals(
                 List.of("acknowledged"),
-                servers.call(leader, "GET /sessions", "").findValuesAsText("label"));
+                servers.call(leader, "GET /sessions", "").findValuesAsString("label"));
     }
 
     @Test
@@ -235,7 +235,7 @@ class MigrationTest {
     private void store() {
         session = servers.call(1, "POST /sessions", "{'ttl_ms':3600000,'label':'holder'}")
                 .path("session")
-                .asText();
+                .asString();
         String exclusive = "{'session':'" + session + "','mode':'exclusive'}";
         servers.call(1, "POST /locks/orders/acquire", exclusive, KEY, "first");
         servers.call(1, "POST /locks/orders/acquire", exclusive);
@@ -258,7 +258,7 @@ class MigrationTest {
                         + "{'body':'later','delay_ms':86400000},{'body':'g1','group':'g','dedup_id':'once'},"
                         + "{'body':'g2','group':'g','headers':{'h':'é'},'ttl_ms':86400000}]}");
         List<String> receipts =
-                servers.call(3, "POST /queues/jobs/dequeue", "{'max':4}").findValuesAsText("receipt");
+                servers.call(3, "POST /queues/jobs/dequeue", "{'max':4}").findValuesAsString("receipt");
         for (int i : List.of(0, 1, 3)) {
             servers.call(
                     1,
@@ -279,7 +279,7 @@ class MigrationTest {
         servers.kill(3);
         keyedId = servers.call(1, "POST /queues/jobs/enqueue", KEYED, KEY, "request")
                 .findValue("id")
-                .asText();
+                .asString();
         servers.call(1, "POST /cache/plain", "{'value':'v'}");
         for (int follower = 0; follower < 2; follower++) {
             var unused = ask("orders", "the waiter");
@@ -306,7 +306,7 @@ class MigrationTest {
     private boolean isWrittenBack(int... nodes) {
         return IntStream.of(nodes)
                 .noneMatch(node -> servers.call(node, "GET /cache", "")
-                        .findValuesAsText("dirty")
+                        .findValuesAsString("dirty")
                         .contains("true"));
     }
 
@@ -391,7 +391,7 @@ class MigrationTest {
                 keyedId,
                 servers.call(3, "POST /queues/jobs/enqueue", KEYED, KEY, "request")
                         .findValue("id")
-                        .asText());
+                        .asString());
         servers.call(3, "POST /queues/jobs/enqueue", "{'messages':[{'body':'twice','dedup_id':'once'}]}");
         assertEquals(
                 1,
@@ -399,7 +399,7 @@ class MigrationTest {
                         .path("acked")
                         .asInt());
         JsonNode delivered = servers.call(1, "POST /queues/jobs/dequeue", "{'max':9}");
-        assertEquals(List.of("failed once", "g1", "keyed"), delivered.findValuesAsText("body"));
+        assertEquals(List.of("failed once", "g1", "keyed"), delivered.findValuesAsString("body"));
         servers.call(1, "POST /queues/jobs/nack", "{'receipts':[" + delivered.findValue("receipt") + "]}");
         servers.call(1, "PUT /queues/dlq", "{'max_length':0}");
         await(() -> bodies("GET /queues/dlq/messages", "").size() == 3);
@@ -408,11 +408,11 @@ class MigrationTest {
                 bodies("GET /queues/dlq/messages", "").stream().sorted().toList());
         assertEquals(
                 Collections.nCopies(3, "jobs"),
-                servers.call(1, "GET /queues/dlq/messages", "").findValuesAsText("sinkron-dead-queue"));
+                servers.call(1, "GET /queues/dlq/messages", "").findValuesAsString("sinkron-dead-queue"));
     }
 
     private List<String> bodies(String request, String body) {
-        return servers.call(1, request, body).findValuesAsText("body");
+        return servers.call(1, request, body).findValuesAsString("body");
     }
 
     private void goBack(Map<String, String> served) throws Exception {

@@ -2,7 +2,7 @@ package io.sinkron.examples.migrate;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Program;

@@ -77,7 +77,7 @@ class BlackHoleTest {
     }
 
     private static String field(HttpResponse<String> answer, String name) {
-        return ApiCaller.json(answer.body()).required(name).asText();
+        return ApiCaller.json(answer.body()).required(name).asString();
     }
 
     private static String message(int bytes) {

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.cli.Cli;
 import io.sinkron.examples.testkit.DockerFiles;
 import io.sinkron.examples.testkit.LocalNodes;
@@ -103,7 +103,7 @@ final class Docker implements AutoCloseable {
                 default -> throw new AssertionError("an unknown option before " + words);
             }
         }
-        assertEquals(DockerFiles.compose().at("/x-node/image").asText(), words.remove(0));
+        assertEquals(DockerFiles.compose().at("/x-node/image").asString(), words.remove(0));
         start(SINGLE, words);
     }
 
@@ -149,7 +149,7 @@ final class Docker implements AutoCloseable {
     private void up(List<String> members) throws Exception {
         if (!running.containsKey(REDIS)) {
             List<String> command = new ArrayList<>();
-            services.at("/redis/command").forEach(word -> command.add(word.asText()));
+            services.at("/redis/command").forEach(word -> command.add(word.asString()));
             command.set(0, Tools.required(command.get(0)));
             command.addAll(List.of("--bind", OUTSIDE, "--protected-mode", "no", "--dir", local(REDIS, "/data")));
             command.addAll(List.of("--port", port(REDIS, "6379")));
@@ -245,7 +245,7 @@ final class Docker implements AutoCloseable {
                     .flatMap(map -> map.properties().stream())
                     .filter(variable -> variable.getKey().startsWith("SINKRON_"))
                     .forEach(variable ->
-                            variables.put(variable.getKey(), variable.getValue().asText()));
+                            variables.put(variable.getKey(), variable.getValue().asString()));
         }
         variables.replaceAll((name, value) -> local(container, value));
         return variables;

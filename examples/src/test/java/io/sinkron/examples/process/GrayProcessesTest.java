@@ -53,7 +53,7 @@ class GrayProcessesTest {
                             .is(200)
                             .body()
                             .at("/holders/0/session")
-                            .asText());
+                            .asString());
         }
     }
 

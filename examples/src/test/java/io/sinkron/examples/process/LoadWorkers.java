@@ -3,7 +3,7 @@ package io.sinkron.examples.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
 import java.util.ArrayList;
@@ -160,8 +160,8 @@ final class LoadWorkers {
                 node, "POST", "/queues/load/dequeue", "{'max':10,'wait_ms':200,'visibility_timeout_ms':1000}");
         List<String> receipts = new ArrayList<>();
         for (JsonNode message : got.is(200).body().path("messages")) {
-            consumed.add(message.path("body").asText());
-            receipts.add("'" + message.path("receipt").asText() + "'");
+            consumed.add(message.path("body").asString());
+            receipts.add("'" + message.path("receipt").asString() + "'");
         }
         if (!receipts.isEmpty()) {
             certainly(node, "POST", "/queues/load/ack", "{'receipts':[" + String.join(",", receipts) + "]}")

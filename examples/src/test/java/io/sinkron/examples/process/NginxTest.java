@@ -180,7 +180,7 @@ class NginxTest {
                             nodes.node(0).call("GET", "/cache/" + part).is(200).text("key"));
                     proxy.call("POST", "/locks/" + part + "/acquire", acquire).is(200);
                     ApiCaller.Answer listed = proxy.call("GET", "/locks?prefix=" + URLEncoder.encode(name, UTF_8));
-                    assertEquals(name, listed.is(200).body().at("/locks/0/lock").asText());
+                    assertEquals(name, listed.is(200).body().at("/locks/0/lock").asString());
                 }
                 proxy.awaitEvent("/events", "late/one", () -> proxy.call("POST", "/locks/late%2Fone/acquire", acquire));
                 assertTrue(proxy.call("GET", "/").is(200).response().body().contains("<html"));

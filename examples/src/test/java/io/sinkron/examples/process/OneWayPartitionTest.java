@@ -154,7 +154,7 @@ class OneWayPartitionTest {
             long atLeast = written.get();
             Answer answer = servers.node(node).call("GET", "/cache/line?timeout_ms=500");
             if (answer.status() == 200) {
-                long value = Long.parseLong(answer.body().path("value").asText());
+                long value = Long.parseLong(answer.body().path("value").asString());
                 if (value < atLeast) {
                     violations.add("node " + node + " read " + value + " after " + atLeast + " was written");
                 }

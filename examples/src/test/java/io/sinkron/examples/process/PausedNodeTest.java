@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
 import io.sinkron.examples.testkit.RawConnection;
@@ -85,7 +85,7 @@ class PausedNodeTest {
             assertEquals(ServerProcesses.COUNT, states.size(), states.toString());
             assertFalse(
                     List.of("M", "E")
-                            .contains(states.path(ServerProcesses.id(paused)).asText()),
+                            .contains(states.path(ServerProcesses.id(paused)).asString()),
                     states.toString());
         }
     }
@@ -198,7 +198,7 @@ class PausedNodeTest {
     }
 
     private static long value(Answer answer) {
-        return Long.parseLong(answer.body().path("value").asText());
+        return Long.parseLong(answer.body().path("value").asString());
     }
 
     private static String state(ApiCaller asked, String key, String node) {
@@ -207,6 +207,6 @@ class PausedNodeTest {
                 .body()
                 .path("states")
                 .path(node)
-                .asText();
+                .asString();
     }
 }

@@ -3,7 +3,7 @@ package io.sinkron.examples.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.Effort;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
@@ -89,7 +89,7 @@ class ProcessClusterTest {
     private static void assertHeld(ApiCaller node, String session, long token) {
         JsonNode holders = node.call("GET", "/locks/held").is(200).body().path("holders");
         assertEquals(1, holders.size(), "the lock that was held before the crash");
-        assertEquals(session, holders.at("/0/session").asText());
+        assertEquals(session, holders.at("/0/session").asString());
         assertEquals(token, holders.at("/0/token").asLong());
     }
 
@@ -100,7 +100,7 @@ class ProcessClusterTest {
                     .is(200)
                     .body()
                     .path("messages");
-            messages.forEach(message -> bodies.add(message.path("body").asText()));
+            messages.forEach(message -> bodies.add(message.path("body").asString()));
             empty = messages.isEmpty() ? empty + 1 : 0;
         }
         assertTrue(bodies.size() < 1_000_000);

@@ -82,7 +82,7 @@ class RedisServerTest {
                             .is(200)
                             .body()
                             .at("/messages/0/body")
-                            .asText());
+                            .asString());
             api.call("POST", "/cache/k", "{'value':'v'}").is(200);
             assertEquals("v", api.call("GET", "/cache/k").is(200).text("value"));
             assertTrue(
@@ -130,7 +130,7 @@ class RedisServerTest {
                             .is(200)
                             .body()
                             .at("/messages/0/body")
-                            .asText());
+                            .asString());
             assertEquals(
                     "v", api.call("GET", "/cache/k?timeout_ms=20000").is(200).text("value"));
             api.call("POST", "/cache/k?timeout_ms=20000", "{'value':'w'}").is(200);

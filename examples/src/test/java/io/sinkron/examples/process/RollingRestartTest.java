@@ -3,7 +3,7 @@ package io.sinkron.examples.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
 import java.nio.file.Path;
@@ -54,7 +54,7 @@ class RollingRestartTest {
                     session = session.isEmpty()
                             ? call("/sessions", "{'ttl_ms':600000}", 201)
                                     .path("session")
-                                    .asText()
+                                    .asString()
                             : session;
                     round(session, rounds.incrementAndGet());
                 } catch (RuntimeException | AssertionError failure) {
@@ -73,7 +73,7 @@ class RollingRestartTest {
             call(queue + "/dequeue", "{'max':10}", 200)
                     .path("messages")
                     .forEach(message ->
-                            receipts.add("'" + message.path("receipt").asText() + "'"));
+                            receipts.add("'" + message.path("receipt").asString() + "'"));
             if (!receipts.isEmpty()) {
                 call(queue + "/ack", "{'receipts':[" + String.join(",", receipts) + "]}", 200);
             }

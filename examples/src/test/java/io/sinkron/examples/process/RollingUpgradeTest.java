@@ -3,7 +3,7 @@ package io.sinkron.examples.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.LocalRedis;
@@ -179,7 +179,7 @@ class RollingUpgradeTest {
                     .is(200)
                     .body()
                     .path("messages");
-            messages.forEach(message -> missing.remove(message.path("body").asText()));
+            messages.forEach(message -> missing.remove(message.path("body").asString()));
             empty += messages.isEmpty() ? 1 : 0;
         }
         return missing;

@@ -69,7 +69,7 @@ class SmallContainerTest {
                 .call("GET", "/cluster")
                 .body()
                 .at("/members/0/address")
-                .asText();
+                .asString();
         List<String> code = List.of("-cp", System.getProperty("java.class.path"), Application.class.getName());
         try (Program client = Program.start(List.of(), inContainer(code), Map.of(), member)) {
             assertEquals(0, client.await(PATIENCE.multipliedBy(2)), () -> client.out() + " " + client.err());

@@ -82,7 +82,7 @@ class StartAndEndTest {
                             .is(200)
                             .body()
                             .at("/messages/0/body")
-                            .asText());
+                            .asString());
         }
     }
 
@@ -111,7 +111,7 @@ class StartAndEndTest {
             int port = Integer.parseInt(api.url().substring(api.url().lastIndexOf(':') + 1));
             assertEquals(
                     "n1.example:" + port,
-                    api.call("GET", "/cluster").body().at("/members/0/http").asText());
+                    api.call("GET", "/cluster").body().at("/members/0/http").asString());
             try (RawConnection client = new RawConnection(port)) {
                 assertEquals(200, status(client, "n1.example", ""));
             }

@@ -3,7 +3,7 @@ package io.sinkron.examples.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import tools.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.sinkron.examples.testkit.ApiCaller;
@@ -110,7 +110,7 @@ class WorkersIT {
                     JsonNode invoices = server.call("GET", "/queues/invoices/messages")
                             .is(200)
                             .body();
-                    assertEquals(List.of("invoice for 7"), invoices.findValuesAsText("body"));
+                    assertEquals(List.of("invoice for 7"), invoices.findValuesAsString("body"));
                     assertEquals(List.of(), invoices.findValues("token"), "a receiver that fences would drop invoices");
                     program.terminate();
                     assertEquals(0, program.await(PATIENCE));
@@ -182,7 +182,7 @@ class WorkersIT {
         List<String> invoices = observer.call("GET", "/queues/invoices/messages?limit=1000")
                 .is(200)
                 .body()
-                .findValuesAsText("body");
+                .findValuesAsString("body");
         assertEquals((killed + 1) * ORDERS, invoices.size());
         orders.forEach(order -> assertTrue(invoices.contains("invoice for " + order), order));
     }

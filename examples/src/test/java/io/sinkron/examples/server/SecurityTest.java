@@ -183,7 +183,7 @@ class SecurityTest {
             HttpResponse<String> refused = call(0, "", "GET", path, "");
             assertEquals(401, refused.statusCode(), path);
             assertEquals(
-                    "unauthorized", ApiCaller.json(refused.body()).path("code").asText());
+                    "unauthorized", ApiCaller.json(refused.body()).path("code").asString());
             assertEquals(
                     "Bearer", refused.headers().firstValue("WWW-Authenticate").orElse(""));
         }
@@ -212,7 +212,7 @@ class SecurityTest {
         String session = ApiCaller.json(
                         call(0, "writer", "POST", "/sessions", "").body())
                 .path("session")
-                .asText();
+                .asString();
         String acquire = "{'session':'" + session + "','mode':'exclusive'}";
         assertEquals(403, status(1, "other", "POST", "/locks/mine/acquire", acquire));
         assertEquals(403, status(1, "other", "POST", "/sessions/" + session + "/keepalive", ""));

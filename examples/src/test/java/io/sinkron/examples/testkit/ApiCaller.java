@@ -3,9 +3,9 @@ package io.sinkron.examples.testkit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.MissingNode;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.MissingNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -84,7 +84,7 @@ public final class ApiCaller {
                             operation.orElseThrow(),
                             200,
                             mediaType,
-                            MAPPER.getNodeFactory().textNode("")));
+                            MAPPER.getNodeFactory().stringNode("")));
             try (Stream<String> lines = response.body()) {
                 begun.run();
                 CompletableFuture<String> found = CompletableFuture.supplyAsync(() ->
@@ -113,8 +113,8 @@ public final class ApiCaller {
             assertEquals(response.statusCode(), body.path("status").asInt(), context);
             assertEquals(List.of(), specification.schemaErrors("Problem", body), context);
             assertEquals(
-                    "urn:sinkron:problem:" + body.path("code").asText(),
-                    body.path("type").asText(),
+                    "urn:sinkron:problem:" + body.path("code").asString(),
+                    body.path("type").asString(),
                     context);
         }
         Optional<String> operation = specification.operation(method.equals("HEAD") ? "GET" : method, pathOnly);
@@ -122,7 +122,7 @@ public final class ApiCaller {
             JsonNode toCheck = mediaType.startsWith("text/")
                             || mediaType.equals("application/yaml")
                             || mediaType.equals("application/octet-stream")
-                    ? MAPPER.getNodeFactory().textNode(response.body())
+                    ? MAPPER.getNodeFactory().stringNode(response.body())
                     : body;
             assertEquals(
                     List.of(),
@@ -151,11 +151,7 @@ public final class ApiCaller {
     }
 
     private static JsonNode parsed(String text) {
-        try {
-            return text.isEmpty() ? MissingNode.getInstance() : MAPPER.readTree(text);
-        } catch (IOException e) {
-            throw new UncheckedIOException(text, e);
-        }
+        return text.isEmpty() ? MissingNode.getInstance() : MAPPER.readTree(text);
     }
 
     /** An answer that keeps to the specification. */
@@ -178,13 +174,13 @@ public final class ApiCaller {
         /** This answer, which must be that problem. */
         public Answer is(int expected, String code) {
             is(expected);
-            assertEquals(code, body.path("code").asText(), response::body);
+            assertEquals(code, body.path("code").asString(), response::body);
             return this;
         }
 
         /** A member of the body as a text. */
         public String text(String name) {
-            return body.path(name).asText();
+            return body.path(name).asString();
         }
 
         /** A member of the body as an integer. */

@@ -1,8 +1,8 @@
 package io.sinkron.examples.testkit;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -28,7 +28,7 @@ public final class DockerFiles {
     public static List<String> ports(JsonNode service, Map<String, String> variables) {
         List<String> mappings = new ArrayList<>();
         service.path("ports")
-                .forEach(mapping -> mappings.add(VARIABLE.matcher(mapping.asText())
+                .forEach(mapping -> mappings.add(VARIABLE.matcher(mapping.asString())
                         .replaceAll(found -> variables.getOrDefault(found.group(1), found.group(2)))));
         return mappings;
     }

@@ -1,8 +1,8 @@
 package io.sinkron.examples.testkit;
 
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
-import com.fasterxml.jackson.dataformat.yaml.YAMLMapper;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaLocation;
 import com.networknt.schema.SchemaRegistry;
@@ -50,11 +50,7 @@ public final class Specification {
     }
 
     private static JsonNode read() {
-        try {
-            return new YAMLMapper().readTree(new String(Api.specification(), StandardCharsets.UTF_8));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return new YAMLMapper().readTree(new String(Api.specification(), StandardCharsets.UTF_8));
     }
 
     /** Forbids unknown fields, and turns each {@code x-exactly-one-of} into a rule that a validator knows. */
@@ -66,7 +62,7 @@ public final class Specification {
         if (schema.path("additionalProperties").booleanValue()) {
             schema.remove("additionalProperties");
             // The schema Problem stays open, because each kind of problem extends it with fields of its own.
-            if (!schema.at("/properties/retryable/type").isTextual()) {
+            if (!schema.at("/properties/retryable/type").isString()) {
                 schema.put(schema.has("allOf") ? "unevaluatedProperties" : "additionalProperties", false);
             }
         }
@@ -121,7 +117,7 @@ public final class Specification {
             return List.of("the status " + status + " is not declared for " + operation);
         }
         if (response.has("$ref")) {
-            pointer = response.path("$ref").asText().substring(1);
+            pointer = response.path("$ref").asString().substring(1);
             response = document.at(pointer);
         }
         if (!response.has("content")) {
@@ -138,7 +134,7 @@ public final class Specification {
         String pointer = pointer(operation) + "/requestBody";
         JsonNode request = document.at(pointer);
         if (request.has("$ref")) {
-            pointer = request.path("$ref").asText().substring(1);
+            pointer = request.path("$ref").asString().substring(1);
         }
         return errors(pointer + "/content/application~1json/schema", body);
     }
@@ -172,11 +168,11 @@ public final class Specification {
 
     private void collectDangling(JsonNode node, List<String> dangling) {
         if (node.has("$ref")
-                && document.at(node.path("$ref").asText().substring(1)).isMissingNode()) {
-            dangling.add(node.path("$ref").asText());
+                && document.at(node.path("$ref").asString().substring(1)).isMissingNode()) {
+            dangling.add(node.path("$ref").asString());
         }
-        for (Iterator<JsonNode> children = node.elements(); children.hasNext(); ) {
-            collectDangling(children.next(), dangling);
+        for (JsonNode child : node) {
+            collectDangling(child, dangling);
         }
     }
 }
