@@ -4,14 +4,13 @@ import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.NullMarked;
 
-/** Creates the commands' HTTP clients so that they delay neither the start nor the exit of the process. Thread-safe. */
+/** Creates the commands' HTTP clients so that they don't delay the start of the process. */
 @NullMarked
-public final class HttpClients {
+final class HttpClients {
     static final Duration CONNECT = Duration.ofSeconds(5);
 
     /**
@@ -19,12 +18,6 @@ public final class HttpClients {
      * be used.
      */
     private static final int JAVA_WITH_QUIC = 26;
-
-    /**
-     * The group of all the clients' threads. Java 17 can't close an {@code HttpClient}, but a client's threads inherit
-     * the group of the thread that builds it, so {@link #stopAll} can interrupt them.
-     */
-    private static final ThreadGroup THREADS = new ThreadGroup("sinkron-http-clients");
 
     private HttpClients() {}
 
@@ -42,15 +35,6 @@ public final class HttpClients {
         } else {
             tls.ifPresent(builder::sslContext);
         }
-        return CompletableFuture.supplyAsync(builder::build, task -> new Thread(THREADS, task).start())
-                .join();
-    }
-
-    /**
-     * Stops all clients. Call this just before the process exits, because the JVM's exit waits 300 ms for threads that
-     * are in a system call, as a client's selector is.
-     */
-    public static void stopAll() {
-        THREADS.interrupt();
+        return builder.build();
     }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Program;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -42,32 +43,27 @@ class CommandStartTest {
     @Test
     @Tag("slow")
     void aPlainClientLoadsNoTlsAndItsThreadsEnd() throws Exception {
+        // The young generation is large, because a garbage collection would end an abandoned client too.
         List<String> code =
-                List.of("-Xlog:class+load", "-cp", System.getProperty("java.class.path"), PlainClient.class.getName());
+                List.of("-Xlog:class+load", "-Xmn200m", "-cp", System.getProperty("java.class.path"), PlainClient.class.getName());
         try (Program program = Program.start(List.of(), code, Map.of())) {
             assertEquals(
                     0, program.await(Duration.ofMinutes(1)), () -> program.err().toString());
+            assertTrue(program.out().stream().anyMatch(line -> line.contains(".HttpClientImpl$SelectorManager")));
             assertFalse(program.out().stream().anyMatch(line -> line.contains(" sun.security.ssl.SSLContextImpl")));
         }
     }
 
-    /** Has a JVM of its own, because it stops all clients. */
+    /** Has a JVM of its own, in which nothing else loads classes or starts threads. */
     public static final class PlainClient {
         private PlainClient() {}
 
-        public static void main(String[] arguments) throws InterruptedException {
-            Set<Thread> before = Thread.getAllStackTraces().keySet();
-            HttpClient client = HttpClients.create(List.of("http://127.0.0.1"), Optional.empty());
-            Set<Thread> started = new HashSet<>(Thread.getAllStackTraces().keySet());
-            started.removeAll(before);
-            assertFalse(started.isEmpty());
-            HttpClients.stopAll();
-            try {
-                for (Thread thread : started) {
-                    thread.join();
+        public static void main(String[] arguments) throws Exception {
+            output(1, "cluster", "status", "--url=127.0.0.1:" + LocalNodes.freePorts(1).getFirst());
+            for (Thread thread : Thread.getAllStackTraces().keySet()) {
+                if (thread.getName().startsWith("HttpClient-")) {
+                    assertTrue(thread.join(Duration.ofSeconds(30)), thread.getName());
                 }
-            } finally {
-                Reference.reachabilityFence(client);
             }
         }
     }

@@ -15,7 +15,6 @@ class ThreadRulesTest {
                 "FaultRoutes calls Thread.<init>",
                 "HeldLock calls Thread.<init>",
                 "HostNames calls Thread.<init>",
-                "HttpClients calls Thread.<init>",
                 "LoadCommand calls Thread.<init>",
                 "OrderService calls Thread.<init>",
                 "Shop calls Thread.<init>",
