@@ -23,7 +23,9 @@ class ReleasedLogTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0", "1.1.0"
+            strings = {
+                "0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "1.0.0", "1.1.0",
+                "2.0.0"
             })
     void waitersAreInTheSnapshotAndInTheLogAfterIt(String release) throws Exception {
         try (ZipFile zip = new ZipFile("src/test/resources/formats/release-" + release + "/directories.zip")) {

@@ -3,9 +3,6 @@ package io.sinkron.examples.api;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.ObjectMapper;
-import tools.jackson.databind.node.MissingNode;
 import io.sinkron.Sinkron;
 import io.sinkron.examples.http.Request;
 import io.sinkron.examples.http.Response;
@@ -22,6 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
+import tools.jackson.databind.node.MissingNode;
 
 /** Requests that are nearly right get an answer that the specification allows, and never the one for a bug. */
 @Tag("slow")

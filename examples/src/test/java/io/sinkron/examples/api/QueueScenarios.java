@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.ApiCaller.Answer;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.RawConnection;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import tools.jackson.databind.JsonNode;
 
 /** Queues. */
 final class QueueScenarios extends ContractScenarios {
@@ -241,7 +241,8 @@ final class QueueScenarios extends ContractScenarios {
                         .is(200)
                         .body();
                 list.path("messages")
-                        .forEach(each -> seen.append(each.path("body").asString().charAt(0)));
+                        .forEach(
+                                each -> seen.append(each.path("body").asString().charAt(0)));
                 seen.append(list.has("next") ? "," : ".");
                 after = list.path("next").asString();
             }

@@ -4,7 +4,6 @@ import static io.sinkron.examples.api.ContractScenarios.acquireBody;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import tools.jackson.databind.JsonNode;
 import io.sinkron.Codec;
 import io.sinkron.FreePorts;
 import io.sinkron.cache.CoherentCache;
@@ -27,6 +26,7 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** Server processes as clients of a cluster that is embedded in an application. */
 @Tag("slow")

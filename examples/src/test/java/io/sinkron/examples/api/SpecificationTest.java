@@ -3,13 +3,13 @@ package io.sinkron.examples.api;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.Specification;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import tools.jackson.databind.JsonNode;
 
 /** The specification itself, and that the checks made with it can fail. */
 class SpecificationTest {
@@ -48,7 +48,7 @@ class SpecificationTest {
     void everyAnswerMayGainFields() {
         List<String> closed = placesWhere(
                 node -> (node.has("properties") || node.path("allOf").size() > 1)
-                        && (!node.path("additionalProperties").booleanValue() || node.has("unevaluatedProperties")));
+                        && (!node.path("additionalProperties").booleanValue(false) || node.has("unevaluatedProperties")));
         assertEquals(
                 List.of(),
                 closed.stream()

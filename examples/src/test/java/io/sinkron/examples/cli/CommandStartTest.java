@@ -8,15 +8,10 @@ import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Program;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
-import java.lang.ref.Reference;
-import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -44,8 +39,12 @@ class CommandStartTest {
     @Tag("slow")
     void aPlainClientLoadsNoTlsAndItsThreadsEnd() throws Exception {
         // The young generation is large, because a garbage collection would end an abandoned client too.
-        List<String> code =
-                List.of("-Xlog:class+load", "-Xmn200m", "-cp", System.getProperty("java.class.path"), PlainClient.class.getName());
+        List<String> code = List.of(
+                "-Xlog:class+load",
+                "-Xmn200m",
+                "-cp",
+                System.getProperty("java.class.path"),
+                PlainClient.class.getName());
         try (Program program = Program.start(List.of(), code, Map.of())) {
             assertEquals(
                     0, program.await(Duration.ofMinutes(1)), () -> program.err().toString());
@@ -59,7 +58,11 @@ class CommandStartTest {
         private PlainClient() {}
 
         public static void main(String[] arguments) throws Exception {
-            output(1, "cluster", "status", "--url=127.0.0.1:" + LocalNodes.freePorts(1).getFirst());
+            output(
+                    1,
+                    "cluster",
+                    "status",
+                    "--url=127.0.0.1:" + LocalNodes.freePorts(1).getFirst());
             for (Thread thread : Thread.getAllStackTraces().keySet()) {
                 if (thread.getName().startsWith("HttpClient-")) {
                     assertTrue(thread.join(Duration.ofSeconds(30)), thread.getName());

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.DockerFiles;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -15,6 +14,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import tools.jackson.databind.JsonNode;
 
 /** The settings of the image and of the Compose file that processes on loopback can't put to the test. */
 class DockerFilesTest {
@@ -22,7 +22,8 @@ class DockerFilesTest {
     void everyPortIsPublishedOnLoopbackOnlyAndCanBeChanged() throws IOException {
         for (JsonNode service : DockerFiles.compose().get("services")) {
             for (JsonNode mapping : service.path("ports")) {
-                assertTrue(mapping.asString().matches("127\\.0\\.0\\.1:\\$\\{\\w+_PORT:-\\d+}:\\d+"), mapping::asString);
+                assertTrue(
+                        mapping.asString().matches("127\\.0\\.0\\.1:\\$\\{\\w+_PORT:-\\d+}:\\d+"), mapping::asString);
             }
         }
     }

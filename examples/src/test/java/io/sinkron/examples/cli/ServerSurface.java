@@ -1,6 +1,5 @@
 package io.sinkron.examples.cli;
 
-import tools.jackson.databind.JsonNode;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -12,6 +11,7 @@ import java.util.regex.Pattern;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Lists what programs and scripts can rely on in the server, one fact a line. Lines that begin with
@@ -120,8 +120,8 @@ final class ServerSurface {
     private void addParameters(JsonNode document, String route, JsonNode owner) {
         for (JsonNode each : owner.path("parameters")) {
             JsonNode parameter = resolved(document, each);
-            String name =
-                    parameter.path("in").asString() + " " + parameter.path("name").asString();
+            String name = parameter.path("in").asString() + " "
+                    + parameter.path("name").asString();
             addFields(document, route, name, parameter.path("schema"), true);
             if (parameter.path("required").asBoolean()) {
                 lines.add(NEEDS + route + " | " + name);

@@ -2,8 +2,6 @@ package io.sinkron.examples.dashboard;
 
 import static org.junit.jupiter.api.Assertions.fail;
 
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.ObjectMapper;
 import io.sinkron.examples.testkit.LocalNodes;
 import java.io.File;
 import java.io.IOException;
@@ -24,6 +22,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.ObjectMapper;
 
 /** A real browser without a window, driven through WebDriver. Not thread-safe. */
 final class Browser {
@@ -135,7 +135,8 @@ final class Browser {
     /** Returns the text of each element that a selector finds. */
     List<String> texts(String selector) throws Exception {
         List<String> texts = new ArrayList<>();
-        evaluate("all(arguments[0]).map(each => each.textContent)", selector).forEach(text -> texts.add(text.asString()));
+        evaluate("all(arguments[0]).map(each => each.textContent)", selector)
+                .forEach(text -> texts.add(text.asString()));
         return texts;
     }
 

@@ -2,7 +2,6 @@ package io.sinkron.examples.dashboard;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.testkit.ApiCaller;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -12,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import tools.jackson.databind.JsonNode;
 
 /** Arranges locks and queues for the dashboard to show, through a server's API. */
 record Scenes(ApiCaller api) {

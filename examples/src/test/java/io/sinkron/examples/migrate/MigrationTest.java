@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import tools.jackson.databind.JsonNode;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.sync.RedisCommands;
 import io.lettuce.core.codec.StringCodec;
@@ -37,6 +36,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
 
 /** {@code sinkron migrate} with the jar of commit bb08cdf, on what the processes of that jar have left. */
 @Tag("slow")
@@ -146,7 +146,8 @@ class MigrationTest {
     @Test
     void aLongUncommittedTailLosesToANewerTerm() throws Exception {
         servers.start(oldCode, old, oldOptions, 1, 2, 3);
-        int leader = servers.call(1, "GET /cluster", "").path("leader").asString().charAt(1) - '0';
+        int leader =
+                servers.call(1, "GET /cluster", "").path("leader").asString().charAt(1) - '0';
         int[] others = IntStream.of(1, 2, 3).filter(node -> node != leader).toArray();
         String tail = "{'ttl_ms':3600000,'label':'never acknowledged'}";
         servers.call(leader, "POST /queues/q/enqueue", KEYED);

@@ -57,7 +57,7 @@ class OldClusterUpgradeTest {
     }
 
     @Test
-    void throughTheLatestRelease() throws Exception {
+    void throughAReleaseBetween() throws Exception {
         for (int i = 0; i < ServerProcesses.COUNT; i++) {
             replace(i, Release.V1_1_0.code());
         }

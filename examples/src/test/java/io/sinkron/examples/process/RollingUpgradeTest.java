@@ -3,7 +3,6 @@ package io.sinkron.examples.process;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import tools.jackson.databind.JsonNode;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.examples.testkit.ApiCaller;
 import io.sinkron.examples.testkit.LocalRedis;
@@ -23,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import tools.jackson.databind.JsonNode;
 
 /**
  * Three servers of a release get the present code one by one under load, return to the release, and get the
@@ -54,7 +54,7 @@ class RollingUpgradeTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"V0_9_0", "V1_1_0"})
+    @EnumSource(names = {"V0_9_0", "V2_0_0"})
     @Tag("long")
     void nothingIsLostInRedis(Release release) throws Exception {
         try (LocalRedis redis = LocalRedis.start()) {

@@ -20,6 +20,8 @@ import io.sinkron.lock.JobStatus;
 import io.sinkron.lock.JobTimer;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockMode;
+import io.sinkron.common.FeatureLevel;
+import io.sinkron.lock.LockOwner;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockStatus;
 import io.sinkron.lock.LockTimeoutException;
@@ -81,6 +83,9 @@ final class Contents {
         writeFourthLevel();
         writeFifthLevel();
         writeSixthLevel();
+        if (node.cluster().status().level() >= FeatureLevel.V8) {
+            writeEighthLevel();
+        }
         note("counter", node.counters(stock()).add("counter", 41));
     }
 
@@ -112,6 +117,9 @@ final class Contents {
         }
         if (fact("failed run") != null) {
             checkSixthLevel();
+        }
+        if (fact("kept reader") != null) {
+            checkEighthLevel();
         }
         if (fact("counter") != null) {
             assertEquals(number("counter") + 1, node.counters(stock()).add("counter", 1));
@@ -439,6 +447,30 @@ final class Contents {
         assertEquals(number("failed run"), job.lastFailure().orElseThrow().tick());
         assertTrue(job.lastSuccess().orElseThrow().tick() < number("failed run"));
         assertFalse(node.locks().jobs().resume(prefix + "report").isPaused());
+    }
+
+    private void writeEighthLevel() throws Exception {
+        long revoked = acquire("first", LockRequest.shared(prefix + "readers"), OPTIONS);
+        LockOwner reader = status("readers").holders().getFirst().owner();
+        note("kept reader", acquire("second", LockRequest.shared(prefix + "readers"), OPTIONS));
+        node.locks().administration().forceRelease(prefix + "readers", reader, revoked);
+
+        queue("failing").send("dead by default");
+        queue("failing").receive(1, Duration.ofSeconds(30)).getFirst().reject("broken");
+        await(() -> defaultDeadLetters().stats().ready() == 1);
+    }
+
+    private void checkEighthLevel() {
+        assertEquals(
+                List.of(List.of(prefix + "second", number("kept reader"))),
+                status("readers").holders().stream()
+                        .map(holder -> List.of(holder.owner().session(), holder.token()))
+                        .toList());
+        assertTrue(take(defaultDeadLetters(), "dead by default").headers().containsValue("broken"));
+    }
+
+    private MessageQueue<String> defaultDeadLetters() {
+        return node.queue("sinkron:dead:" + prefix + "failing", Codec.utf8());
     }
 
     /** Loads a value that the caller then outdates by restarting several members together. */

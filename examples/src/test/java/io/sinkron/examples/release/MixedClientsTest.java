@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class MixedClientsTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String PRESENT_CLASSES = System.getProperty("java.class.path");
+    private static final List<String> PRESENT_CLIENT = List.of("-cp", PRESENT_CLASSES, ClientTour.class.getName());
 
     @TempDir
     private Path folder;
@@ -56,32 +57,33 @@ class MixedClientsTest {
 
     @Test
     void presentClientsWorkWithReleasedMembers() throws Exception {
-        String result = tour(Release.LATEST.code(), PRESENT_CLASSES, Release.LATEST.level());
+        String result = tour(Release.LATEST.code(), PRESENT_CLIENT, Release.LATEST.level());
         assertTrue(result.startsWith("level " + Release.LATEST.level() + " by "), result);
     }
 
     @Test
     @Tag("long")
     void presentClientsWorkWithMembersOfTheOldestRelease() throws Exception {
-        String result = tour(Release.V0_9_0.code(), PRESENT_CLASSES, Release.V0_9_0.level());
+        String result = tour(Release.V0_9_0.code(), PRESENT_CLIENT, Release.V0_9_0.level());
         assertTrue(result.startsWith("level " + Release.V0_9_0.level() + " by "), result);
     }
 
-    /** Returns a class path with a release's library and the tour of its commit, which calls that library's internals. */
-    private String withItsOwnTour(Release release) throws Exception {
+    /** Returns a command for Java 17 with a release's library and the tour of its commit, which calls its internals. */
+    private List<String> withItsOwnTour(Release release) throws Exception {
         String classPath = String.join(File.pathSeparator, release.jar(), releasedTour.toString(), PRESENT_CLASSES);
-        List<String> javac = new ArrayList<>(
-                List.of("-proc:none", "-encoding", "UTF-8", "-cp", classPath, "-d", releasedTour.toString()));
+        List<String> javac =
+                new ArrayList<>(List.of("-proc:none", "--release=17", "-cp", classPath, "-d", releasedTour.toString()));
         for (String name : List.of("ClientTour.java", "Contents.java")) {
             String source = release.commit() + ":examples/src/test/java/io/sinkron/examples/release/" + name;
             Process git = new ProcessBuilder("git", "show", source).start();
             String code = new String(git.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            Files.writeString(releasedTour.resolve(name), expectingDefaultDeadLetterQueues(code));
+            boolean isOlder = release.compareTo(Release.V2_0_0) < 0;
+            Files.writeString(releasedTour.resolve(name), isOlder ? expectingDefaultDeadLetterQueues(code) : code);
             assertEquals(0, git.waitFor(), () -> "git can't show " + source);
             javac.add(releasedTour.resolve(name).toString());
         }
         assertEquals(0, ToolProvider.getSystemJavaCompiler().run(null, null, null, javac.toArray(String[]::new)));
-        return classPath;
+        return List.of(Release.java17(), "-cp", classPath, ClientTour.class.getName());
     }
 
     /** The tours before 2.0.0 expect that a queue which names no dead-letter queue reports none. */
@@ -92,7 +94,7 @@ class MixedClientsTest {
     }
 
     /** Returns the last line of a {@link ClientTour}, which names the cluster's level and the clients' code. */
-    private String tour(List<String> member, String clientClasses, int level) throws Exception {
+    private String tour(List<String> member, List<String> client, int level) throws Exception {
         List<Integer> ports = LocalNodes.freePorts(2);
         String address = "127.0.0.1:" + ports.get(0);
         String[] options = {
@@ -106,7 +108,6 @@ class MixedClientsTest {
             "--data-dir",
             folder.toString()
         };
-        List<String> client = List.of("-cp", clientClasses, ClientTour.class.getName());
         try (Program server = Program.start(List.of(), member, Map.of(), options)) {
             server.awaitLine(line -> line.startsWith("ready "), PATIENCE);
             try (Program tour = Program.start(List.of(), client, Map.of(), address, String.valueOf(level))) {

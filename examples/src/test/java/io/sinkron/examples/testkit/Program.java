@@ -60,19 +60,27 @@ public final class Program implements AutoCloseable {
         return start(by, PRESENT, environment, arguments);
     }
 
-    /** Starts it by another command, with the code of {@link #PRESENT} or of a {@link Release}. */
+    /**
+     * Starts it by another command, with the code of {@link #PRESENT} or of a {@link Release}.
+     *
+     * @param code the arguments of {@code java}, optionally after the path of another {@code java} than this JVM's
+     */
     public static Program start(
             List<String> by, List<String> code, Map<String, String> environment, String... arguments)
             throws IOException {
         List<String> command = new ArrayList<>(by);
+        boolean namesJava = !code.getFirst().startsWith("-");
         command.addAll(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                namesJava
+                        ? code.getFirst()
+                        : Path.of(System.getProperty("java.home"), "bin", "java")
+                                .toString(),
                 "-Xmx256m",
                 "-XX:TieredStopAtLevel=1",
                 // As in the runnable jar's manifest: newer JVMs warn on stderr without it.
                 "--enable-native-access=ALL-UNNAMED",
                 "-XX:+UseSerialGC"));
-        command.addAll(code);
+        command.addAll(code.subList(namesJava ? 1 : 0, code.size()));
         command.addAll(List.of(arguments));
         return startCommand(command, environment);
     }

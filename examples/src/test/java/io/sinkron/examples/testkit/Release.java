@@ -22,7 +22,8 @@ public enum Release {
     V0_8_0("0.8.0", FeatureLevel.V6),
     V0_9_0("0.9.0", FeatureLevel.V7),
     V1_0_0("1.0.0", FeatureLevel.V7),
-    V1_1_0("1.1.0", FeatureLevel.V7);
+    V1_1_0("1.1.0", FeatureLevel.V7),
+    V2_0_0("2.0.0", FeatureLevel.V8);
 
     /** The predecessor of the present code. */
     public static final Release LATEST = values()[values().length - 1];
@@ -89,8 +90,15 @@ public enum Release {
         return jar;
     }
 
-    /** Returns the arguments of {@code java} that start the release's server. */
+    /** Returns the command that starts the release's server on Java 17, which all these releases support. */
     public List<String> code() {
-        return List.of("-jar", jar());
+        return List.of(java17(), "-jar", jar());
+    }
+
+    /** Returns the path of Java 17's {@code java}, or skips the test if it isn't named. */
+    public static String java17() {
+        String java = System.getProperty("sinkron.java17");
+        Assumptions.assumeTrue(java != null, "needs -Dsinkron.java17: the path of that version's bin/java");
+        return java;
     }
 }

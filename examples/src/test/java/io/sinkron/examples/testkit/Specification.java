@@ -1,24 +1,21 @@
 package io.sinkron.examples.testkit;
 
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
-import tools.jackson.dataformat.yaml.YAMLMapper;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaLocation;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.dialect.Dialects;
 import io.sinkron.examples.api.Api;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
+import tools.jackson.dataformat.yaml.YAMLMapper;
 
 /**
  * The OpenAPI document, as something to check requests and answers with. Thread-safe.
@@ -59,7 +56,7 @@ public final class Specification {
         if (!(node instanceof ObjectNode schema)) {
             return;
         }
-        if (schema.path("additionalProperties").booleanValue()) {
+        if (schema.path("additionalProperties").booleanValue(false)) {
             schema.remove("additionalProperties");
             // The schema Problem stays open, because each kind of problem extends it with fields of its own.
             if (!schema.at("/properties/retryable/type").isString()) {
