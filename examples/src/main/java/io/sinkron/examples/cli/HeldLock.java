@@ -1,9 +1,9 @@
 package io.sinkron.examples.cli;
 
-import tools.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A lock in a session of its own, which a thread keeps alive at whichever node answers. The lock is held until {@link #isOver}, by the own

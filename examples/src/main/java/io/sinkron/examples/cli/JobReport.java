@@ -1,7 +1,5 @@
 package io.sinkron.examples.cli;
 
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.MissingNode;
 import java.io.PrintStream;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -12,6 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.NullMarked;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.MissingNode;
 
 /**
  * Builds the table of {@code lock ticks --details}. For each job, it shows the last <i>tick</i> (the due time of the
@@ -87,8 +87,8 @@ final class JobReport {
 
     private String codes(String job) {
         return findings.stream()
-                .filter(finding ->
-                        isAboutJob(finding) && finding.path("subject").asString().equals(job))
+                .filter(finding -> isAboutJob(finding)
+                        && finding.path("subject").asString().equals(job))
                 .map(JobReport::code)
                 .collect(Collectors.joining(","));
     }

@@ -1,6 +1,5 @@
 package io.sinkron.examples.cli;
 
-import tools.jackson.databind.JsonNode;
 import io.sinkron.examples.cli.LoadReport.Second;
 import io.sinkron.examples.json.JsonWriter;
 import java.io.IOException;
@@ -25,6 +24,7 @@ import org.HdrHistogram.Recorder;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
+import tools.jackson.databind.JsonNode;
 
 /**
  * {@code load}: sends requests at a fixed rate and measures their latencies.

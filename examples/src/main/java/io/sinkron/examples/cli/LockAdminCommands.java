@@ -1,7 +1,5 @@
 package io.sinkron.examples.cli;
 
-import tools.jackson.databind.JsonNode;
-import tools.jackson.databind.node.ObjectNode;
 import java.io.PrintStream;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -9,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.node.ObjectNode;
 
 /** The commands with which an operator looks at locks and frees them. */
 @NullMarked
@@ -165,7 +165,8 @@ final class LockAdminCommands {
         }
 
         private static String id(JsonNode holder) {
-            return holder.path("session").asString() + "/" + holder.path("owner").asString();
+            return holder.path("session").asString() + "/"
+                    + holder.path("owner").asString();
         }
 
         @Override

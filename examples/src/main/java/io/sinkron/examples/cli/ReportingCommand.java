@@ -1,9 +1,9 @@
 package io.sinkron.examples.cli;
 
-import tools.jackson.databind.JsonNode;
 import java.io.PrintStream;
 import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Option;
+import tools.jackson.databind.JsonNode;
 
 /**
  * A command whose result is one JSON object. With {@code --json}, it prints that object for scripts. Otherwise it

@@ -1,12 +1,12 @@
 package io.sinkron.examples.cli;
 
-import tools.jackson.databind.JsonNode;
 import java.io.PrintStream;
 import java.util.Locale;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
+import tools.jackson.databind.JsonNode;
 
 /** The commands that show and change what all nodes have agreed on. */
 final class SettingCommands {

@@ -1,6 +1,5 @@
 package io.sinkron.examples.cli;
 
-import tools.jackson.databind.JsonNode;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
@@ -8,6 +7,7 @@ import org.jspecify.annotations.NullMarked;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
+import tools.jackson.databind.JsonNode;
 
 /**
  * The commands that list and delete the last ticks of {@code runOnce} jobs. A <i>tick</i> is a time at which a job is

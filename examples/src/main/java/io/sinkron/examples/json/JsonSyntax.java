@@ -2,12 +2,12 @@ package io.sinkron.examples.json;
 
 import static java.util.Map.entry;
 
-import tools.jackson.core.TokenStreamLocation;
-import tools.jackson.core.JacksonException;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.NullMarked;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.TokenStreamLocation;
 
 /**
  * Turns a JSON parse failure into an error message that tells the client what is wrong and where. Jackson's own

@@ -1,15 +1,15 @@
 package io.sinkron.examples.json;
 
-import tools.jackson.core.json.JsonFactory;
-import tools.jackson.core.JsonGenerator;
 import java.io.ByteArrayOutputStream;
-import tools.jackson.core.ObjectWriteContext;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** Writes one JSON object as UTF-8, in the order of the calls. Not thread-safe. */
 public final class JsonWriter {
@@ -35,26 +35,26 @@ public final class JsonWriter {
 
     /** A text, or null. */
     public JsonWriter text(String name, String value) {
-                    out.writeStringProperty(name, value);
-return this;
+        out.writeStringProperty(name, value);
+        return this;
     }
 
     /** An integer. */
     public JsonWriter integer(String name, long value) {
         out.writeNumberProperty(name, value);
-return this;
+        return this;
     }
 
     /** A number. */
     public JsonWriter number(String name, double value) {
         out.writeNumberProperty(name, value);
-return this;
+        return this;
     }
 
     /** True or false. */
     public JsonWriter flag(String name, boolean value) {
         out.writeBooleanProperty(name, value);
-return this;
+        return this;
     }
 
     /** Bytes: as a text in {@code name} if they are well-formed UTF-8, otherwise as base64 in {@code name_base64}. */
@@ -79,31 +79,31 @@ return this;
 
     /** An object. */
     public JsonWriter object(String name, Consumer<JsonWriter> members) {
-                    out.writeObjectPropertyStart(name);
-            members.accept(this);
-            out.writeEndObject();
-return this;
+        out.writeObjectPropertyStart(name);
+        members.accept(this);
+        out.writeEndObject();
+        return this;
     }
 
     /** A list of objects, each written by {@code item}. */
     public <T> JsonWriter objects(String name, Iterable<? extends T> items, BiConsumer<JsonWriter, T> item) {
-                    out.writeArrayPropertyStart(name);
-            for (T each : items) {
-                out.writeStartObject();
-                item.accept(this, each);
-                out.writeEndObject();
-            }
-            out.writeEndArray();
-return this;
+        out.writeArrayPropertyStart(name);
+        for (T each : items) {
+            out.writeStartObject();
+            item.accept(this, each);
+            out.writeEndObject();
+        }
+        out.writeEndArray();
+        return this;
     }
 
     /** A list of texts. */
     public JsonWriter texts(String name, Iterable<String> items) {
-                    out.writeArrayPropertyStart(name);
-            for (String each : items) {
-                out.writeString(each);
-            }
-            out.writeEndArray();
-return this;
+        out.writeArrayPropertyStart(name);
+        for (String each : items) {
+            out.writeString(each);
+        }
+        out.writeEndArray();
+        return this;
     }
 }

@@ -1,7 +1,5 @@
 package io.sinkron.examples.orders;
 
-import tools.jackson.databind.DeserializationFeature;
-import tools.jackson.databind.json.JsonMapper;
 import io.sinkron.Codec;
 import io.sinkron.CodecException;
 import io.sinkron.Sinkron;
@@ -21,6 +19,8 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Writes an invoice for each order of a queue, and a report on a schedule. Run as many instances as you like; a folder

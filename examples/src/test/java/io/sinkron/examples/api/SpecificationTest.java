@@ -26,10 +26,10 @@ class SpecificationTest {
         assertEquals(List.of(), placesWhere(node -> {
             boolean isSmall = node.has("maximum")
                     ? node.path("maximum").canConvertToInt()
-                    : node.path("format").asString().equals("int32");
-            return node.path("type").asString().equals("integer")
+                    : node.path("format").asString("").equals("int32");
+            return node.path("type").asString("").equals("integer")
                     && !isSmall
-                    && !node.path("format").asString().equals("int64");
+                    && !node.path("format").asString("").equals("int64");
         }));
     }
 
@@ -46,9 +46,9 @@ class SpecificationTest {
     /** It takes an explicit {@code additionalProperties: true}: without it a generated Java client refuses new fields. */
     @Test
     void everyAnswerMayGainFields() {
-        List<String> closed = placesWhere(
-                node -> (node.has("properties") || node.path("allOf").size() > 1)
-                        && (!node.path("additionalProperties").booleanValue(false) || node.has("unevaluatedProperties")));
+        List<String> closed = placesWhere(node -> (node.has("properties")
+                        || node.path("allOf").size() > 1)
+                && (!node.path("additionalProperties").booleanValue(false) || node.has("unevaluatedProperties")));
         assertEquals(
                 List.of(),
                 closed.stream()

@@ -17,9 +17,7 @@ final class SharedNodes implements ParameterResolver {
 
     @Override
     public Object resolveParameter(ParameterContext parameter, ExtensionContext context) {
-        return context.getRoot()
-                .getStore(HERE)
-                .computeIfAbsent(ThreeNodes.class, type -> start(), ThreeNodes.class);
+        return context.getRoot().getStore(HERE).computeIfAbsent(ThreeNodes.class, type -> start(), ThreeNodes.class);
     }
 
     private static ThreeNodes start() {
