@@ -17,18 +17,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        java: [17, 21, 25]
         part: >-
           ${{ fromJSON((github.event_name == 'push' || github.event_name == 'pull_request') && '[""]'
           || '["", "seeds", "searches", "planted", "mutants", "compatibility"]') }}
-        # These parts test our logic and our tests, which don't depend on the JDK.
-        exclude:
-          - {java: 21, part: searches}
-          - {java: 25, part: searches}
-          - {java: 21, part: planted}
-          - {java: 25, part: planted}
-          - {java: 21, part: mutants}
-          - {java: 25, part: mutants}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -37,7 +28,7 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: ${{ matrix.java }}
+          java-version: 25
           cache: maven
       # .ci/run installs Redis 8 and Valkey with it.
       - uses: mamba-org/setup-micromamba@v2
@@ -47,7 +38,7 @@ jobs:
       - uses: actions/upload-artifact@v4
         if: failure()
         with:
-          name: reports-${{ matrix.java }}${{ matrix.part }}
+          name: reports-${{ matrix.part }}
           path: '**/target/surefire-reports'
 
   # The README's test command where the later tiers don't run.
@@ -63,6 +54,6 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
       - run: mvn -B -T2 verify

@@ -1,13 +1,13 @@
 # syntax=docker/dockerfile:1
 # Built from the repository's root: docker build -f examples/docker/Dockerfile -t sinkron:3.0.0 .
 
-FROM maven:3.9-eclipse-temurin-17 AS build
+FROM maven:3.10-eclipse-temurin-25 AS build
 WORKDIR /source
 COPY . .
 RUN --mount=type=cache,target=/root/.m2 \
     mvn -B -q -pl examples -am -DskipTests package
 
-FROM eclipse-temurin:17-jre
+FROM eclipse-temurin:25-jre
 RUN groupadd --system --gid 10001 sinkron \
  && useradd --system --uid 10001 --gid sinkron --home-dir /var/lib/sinkron --shell /usr/sbin/nologin sinkron \
  && install -d -o sinkron -g sinkron -m 0750 /var/lib/sinkron

@@ -1,4 +1,4 @@
-// Turns the messages of the queue `orders` into invoices, while it holds the lock `invoicing`. Needs Node.js 18.
+// Turns the messages of the queue `orders` into invoices, while it holds the lock `invoicing`. Needs Node.js 26.
 //
 //     node worker.mjs http://127.0.0.1:8081 http://127.0.0.1:8082 http://127.0.0.1:8083
 //
