@@ -51,9 +51,9 @@ class HttpConventionsTest {
                 "{'mode':'shared','session':'" + node.call("POST", "/sessions").text("session") + "'}";
         node.call("POST", "/locks/a%20b/acquire", acquire).is(200);
         node.call("POST", "/locks/a+b/acquire", acquire).is(200);
-        assertEquals(List.of("a b"), node.call("GET", "/locks?prefix=a+").body().findValuesAsText("lock"));
+        assertEquals(List.of("a b"), node.call("GET", "/locks?prefix=a+").body().findValuesAsString("lock"));
         assertEquals(
-                List.of("a+b"), node.call("GET", "/locks?prefix=a%2B").body().findValuesAsText("lock"));
+                List.of("a+b"), node.call("GET", "/locks?prefix=a%2B").body().findValuesAsString("lock"));
         node.call("GET", "/locks/a+b?stale=True").is(200);
     }
 
@@ -121,7 +121,7 @@ class HttpConventionsTest {
     }
 
     private static List<String> listed(String target, String field) {
-        return node.call("GET", target).is(200).body().findValuesAsText(field);
+        return node.call("GET", target).is(200).body().findValuesAsString(field);
     }
 
     @Test

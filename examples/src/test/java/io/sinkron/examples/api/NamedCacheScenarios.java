@@ -45,7 +45,7 @@ final class NamedCacheScenarios extends ContractScenarios {
                 () -> any().call("GET", "/caches")
                         .is(200)
                         .body()
-                        .findValuesAsText("name")
+                        .findValuesAsString("name")
                         .contains(name));
 
         assertTrue(delete(path + "/entries/tea%2Fgreen"));

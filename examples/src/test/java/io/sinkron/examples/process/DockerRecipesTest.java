@@ -96,7 +96,7 @@ class DockerRecipesTest {
                 third.call("POST", "/queues/jobs/dequeue", "{'max':10}")
                         .is(200)
                         .body()
-                        .findValuesAsText("body"));
+                        .findValuesAsString("body"));
         while (third.call("GET", "/cluster").is(200).integer("tolerable_failures") != 1) {
             Thread.sleep(50);
         }

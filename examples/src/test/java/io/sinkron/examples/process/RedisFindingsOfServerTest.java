@@ -109,7 +109,7 @@ class RedisFindingsOfServerTest {
         long end = System.nanoTime() + PATIENCE.toNanos();
         while (true) {
             var findings = api.call("GET", "/findings").is(200).body().path("findings");
-            if (condition.test(Set.copyOf(findings.findValuesAsText("code")))) {
+            if (condition.test(Set.copyOf(findings.findValuesAsString("code")))) {
                 return;
             }
             assertTrue(System.nanoTime() - end < 0, findings::toString);
