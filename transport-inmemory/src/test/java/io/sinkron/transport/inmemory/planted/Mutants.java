@@ -16,6 +16,7 @@ import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.Type;
 import org.objectweb.asm.tree.AbstractInsnNode;
 import org.objectweb.asm.tree.InsnList;
+import org.objectweb.asm.tree.JumpInsnNode;
 import org.objectweb.asm.tree.LdcInsnNode;
 import org.objectweb.asm.tree.MethodInsnNode;
 import org.pitest.bytecode.analysis.ClassTree;
@@ -61,11 +62,45 @@ final class Mutants {
                 .filter(type -> type != InterceptorType.REPORT);
         filters.initialise(code);
         for (ClassName name : code.getCodeUnderTestNames()) {
-            filters.begin(tree(name));
-            all.addAll(filters.intercept(mutater.findMutations(name), mutater));
+            ClassTree tree = tree(name);
+            filters.begin(tree);
+            filters.intercept(mutater.findMutations(name), mutater).stream()
+                    .filter(mutant -> !isTestOfCaseLabel(instruction(method(tree, mutant), mutant)))
+                    .forEach(all::add);
             filters.end();
         }
         all.sort(Comparator.comparing(MutationDetails::getId));
+    }
+
+    /**
+     * Whether the compiler has generated this jump for a label such as {@code case A _, B _}. It tests each type again,
+     * and restarts the switch if none matches. PIT has no filter for that code.
+     */
+    private static boolean isTestOfCaseLabel(AbstractInsnNode instruction) {
+        if (!(instruction instanceof JumpInsnNode jump)
+                || jump.getPrevious().getOpcode() != Opcodes.INSTANCEOF
+                || after(jump).getOpcode() != Opcodes.GOTO) {
+            return false;
+        }
+        AbstractInsnNode load = after(jump.label);
+        AbstractInsnNode use = load.getNext();
+        return use != null
+                && (use.getOpcode() == Opcodes.INSTANCEOF
+                        ? isTestOfCaseLabel(after(use))
+                        : use.getOpcode() == Opcodes.ISTORE && after(use).getOpcode() == Opcodes.GOTO);
+    }
+
+    /** Returns the next instruction, skipping labels, line numbers and frames. */
+    private static AbstractInsnNode after(AbstractInsnNode node) {
+        return node.getNext().getOpcode() < 0 ? after(node.getNext()) : node.getNext();
+    }
+
+    private static MethodTree method(ClassTree tree, MutationDetails mutant) {
+        return tree.method(mutant.getId().getLocation()).orElseThrow();
+    }
+
+    private static AbstractInsnNode instruction(MethodTree method, MutationDetails mutant) {
+        return method.instructionForIndex(mutant.getInstructionIndex()).orElseThrow();
     }
 
     int count() {
@@ -97,11 +132,8 @@ final class Mutants {
         List<Runnable> insertions = new ArrayList<>();
         for (int number = 0; number < sample.size(); number++) {
             MutationDetails mutant = sample.get(number);
-            MethodTree method = trees.computeIfAbsent(mutant.getClassName(), this::tree)
-                    .method(mutant.getId().getLocation())
-                    .orElseThrow();
-            AbstractInsnNode mutated =
-                    method.instructionForIndex(mutant.getInstructionIndex()).orElseThrow();
+            MethodTree method = method(trees.computeIfAbsent(mutant.getClassName(), this::tree), mutant);
+            AbstractInsnNode mutated = instruction(method, mutant);
             InsnList probe = new InsnList();
             probe.add(new LdcInsnNode(number));
             probe.add(new MethodInsnNode(
