@@ -15,6 +15,12 @@ import org.springframework.core.ParameterizedTypeReference;
  *
  * <p>Data is always decoded as the type that you pass. No class name from the data is loaded: the mapper's default
  * typing is off, and type ids that are class names are refused. Give subtypes logical names with {@code @JsonSubTypes}.
+ *
+ * <p>The codecs write as the mapper does, and also read the JSON of Jackson 2. They therefore accept an enum constant's
+ * name and Jackson 2's name for a property, read a missing or null primitive as zero, set final fields, fill a
+ * collection that has only a getter, and prefer a default constructor to one without {@code @JsonCreator}. Two forms
+ * are ambiguous, and are read as Jackson 2 meant them only with {@code spring.jackson.use-jackson2-defaults=true}: a
+ * {@code Month} that was written as a number, and a constant's name that is the {@code toString()} of another constant.
  * Thread-safe.
  */
 @NullMarked
@@ -25,7 +31,7 @@ public interface Codecs {
      * @param <T> the type
      * @param type a class or a parameterized type
      * @return the codec
-     * @throws IllegalStateException if the application has no Jackson
+     * @throws IllegalStateException if the application lacks Jackson 3, or has a mapper bean only for Jackson 2
      */
     <T> Codec<T> json(Type type);
 

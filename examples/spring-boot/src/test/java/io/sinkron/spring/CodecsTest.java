@@ -4,16 +4,20 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.sinkron.Codec;
 import java.nio.charset.StandardCharsets;
+import java.time.Month;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
+import org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration;
+import org.springframework.core.NestedExceptionUtils;
 import tools.jackson.databind.DefaultTyping;
 import tools.jackson.databind.JavaType;
 import tools.jackson.databind.PropertyNamingStrategies;
@@ -75,6 +79,76 @@ class CodecsTest {
                 Exception.class, () -> codecs.json(WithClassKeys.class).decode(json("{'value':{'" + name + "':1}}")));
         assertThrows(Exception.class, () -> codecs.json(JavaType.class).decode(json("'" + name + "'")));
         assertFalse(IS_LOADED.get());
+    }
+
+    public static class Basket {
+        public List<String> items = List.of();
+        private String link = "";
+
+        public List<String> getFirstItems() {
+            return items.stream().limit(1).toList();
+        }
+
+        public String getURL() {
+            return link;
+        }
+
+        public void setURL(String link) {
+            this.link = link;
+        }
+    }
+
+    record Sale(StoredOrders.Status status, Month month, Basket basket) {}
+
+    @Test
+    void theJsonIsThatOfTheApplicationsMapperAndIsReadBack() throws Exception {
+        Basket basket = new Basket();
+        basket.items = List.of("tea", "milk");
+        basket.setURL("/baskets/7");
+        Sale sale = new Sale(StoredOrders.Status.PAID, Month.MARCH, basket);
+        Codec<Sale> codec = new JacksonCodecs(new DefaultListableBeanFactory()).json(Sale.class);
+        byte[] json = new JsonMapper().writeValueAsBytes(sale);
+        assertArrayEquals(json, codec.encode(sale));
+        assertArrayEquals(json, codec.encode(codec.decode(json)));
+    }
+
+    /** Its constructor has no annotations. */
+    public static class Season {
+        private final Month first;
+
+        public Season(Month first, int days) {
+            this.first = first.plus(days / 30);
+        }
+    }
+
+    @Test
+    void withJackson2sDefaultsAMonthsNumberBeginsAtZero() throws Exception {
+        try (var app = Apps.start(JacksonAutoConfiguration.class, "spring.jackson.use-jackson2-defaults=true")) {
+            Season season = app.getBean(Codecs.class).json(Season.class).decode(json("{'first':2,'days':30}"));
+            assertEquals(Month.APRIL, season.first);
+        }
+    }
+
+    @Test
+    void aMapperOfJackson2AloneIsRefusedWhereJsonIsNeeded() throws Exception {
+        Object old = new com.fasterxml.jackson.databind.ObjectMapper();
+        String cure = "Define a tools.jackson.databind.json.JsonMapper bean";
+        Apps.refused(List.of(old, JacksonAutoConfiguration.class, StoredOrders.Orders.class), cure);
+        Apps.refused(List.of(old, ReleasedStarterTest.Inbox.class, "queue=orders"), cure);
+        try (var app = Apps.start(old, JacksonAutoConfiguration.class)) {
+            QueueSender sender = app.getBean(QueueSender.class);
+            sender.send("texts", "needs no JSON");
+            Exception refusal = assertThrows(RuntimeException.class, () -> sender.send("orders", new Paid(5)));
+            assertTrue(
+                    NestedExceptionUtils.getMostSpecificCause(refusal)
+                            .getMessage()
+                            .contains(cure),
+                    refusal::toString);
+        }
+        try (var app = Apps.start(old, new JsonMapper(), JacksonAutoConfiguration.class, StoredOrders.Orders.class)) {
+            assertArrayEquals(
+                    json("7"), app.getBean(Codecs.class).json(int.class).encode(7));
+        }
     }
 
     private static byte[] json(String text) {

@@ -118,6 +118,7 @@ final class StoredEntries {
     static ConfigurableApplicationContext start(Path directory) {
         return Apps.start(
                 Catalog.class,
+                "sinkron.allow-single-node=true",
                 "sinkron.data-directory=" + directory,
                 "sinkron.log-segment-size=1MB",
                 "sinkron.caches.products.max-entries=100",

@@ -1,0 +1,151 @@
+package io.sinkron.spring;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.StreamSupport;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.ResolvableType;
+import org.springframework.util.ObjectUtils;
+import tools.jackson.databind.BeanDescription;
+import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationFeature;
+import tools.jackson.databind.MapperFeature;
+import tools.jackson.databind.cfg.MapperConfig;
+import tools.jackson.databind.deser.BeanDeserializerBuilder;
+import tools.jackson.databind.deser.SettableBeanProperty;
+import tools.jackson.databind.deser.ValueDeserializerModifier;
+import tools.jackson.databind.deser.impl.SetterlessProperty;
+import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.introspect.AnnotatedField;
+import tools.jackson.databind.introspect.AnnotatedMember;
+import tools.jackson.databind.introspect.AnnotatedMethod;
+import tools.jackson.databind.introspect.AnnotationIntrospectorPair;
+import tools.jackson.databind.introspect.BeanPropertyDefinition;
+import tools.jackson.databind.introspect.NopAnnotationIntrospector;
+import tools.jackson.databind.json.JsonMapper;
+import tools.jackson.databind.module.SimpleModule;
+
+/**
+ * Makes a mapper read the JSON that Jackson 2 wrote, as well as its own. Stored messages and cache values don't say
+ * which version wrote them. With its own defaults, Jackson 3 refuses some of the older ones, and silently drops
+ * properties of others.
+ */
+@NullMarked
+final class Jackson2Formats {
+    private Jackson2Formats() {}
+
+    /** Returns a copy of a mapper that is only for reading. */
+    static JsonMapper acceptedBy(JsonMapper own) {
+        DeserializationConfig config = own.deserializationConfig();
+        JsonMapper lenient = own.rebuild()
+                .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
+                .enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS, MapperFeature.USE_GETTERS_AS_SETTERS)
+                // Spring Boot 3 found these names with a module, but spring.jackson.use-jackson2-defaults ignores them.
+                .enable(MapperFeature.DETECT_PARAMETER_NAMES)
+                // A missing property keeps the initial value of its field only with the default constructor.
+                .constructorDetector(config.getConstructorDetector().withAllowImplicitWithDefaultConstructor(false))
+                .annotationIntrospector(
+                        AnnotationIntrospectorPair.create(new EnumNames(), config.getAnnotationIntrospector()))
+                .build();
+        JsonMapper withOldNames = lenient.rebuild()
+                .disable(MapperFeature.FIX_FIELD_NAME_UPPER_CASE_PREFIX)
+                .annotationIntrospector(
+                        AnnotationIntrospectorPair.create(config.getAnnotationIntrospector(), new AccessorNames()))
+                .build();
+        SimpleModule module = new SimpleModule("sinkron-jackson2")
+                .setDeserializerModifier(
+                        new Properties(withOldNames, own.isEnabled(MapperFeature.USE_GETTERS_AS_SETTERS)));
+        return lenient.rebuild().addModule(module).build();
+    }
+
+    /** Accepts the name of an enum constant, where Jackson 3 expects its {@code toString()}. */
+    private static final class EnumNames extends NopAnnotationIntrospector {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public void findEnumAliases(
+                MapperConfig<?> config, AnnotatedClass type, Enum<?>[] constants, String[][] aliases) {
+            for (int i = 0; i < constants.length; i++) {
+                if (!constants[i].name().equals(constants[i].toString())) {
+                    aliases[i] = ObjectUtils.addObjectToArray(aliases[i], constants[i].name());
+                }
+            }
+        }
+    }
+
+    /** Names accessors as Jackson 2 did: {@code getURL} is {@code url}, and {@code geteTag} is {@code eTag}. */
+    private static final class AccessorNames extends NopAnnotationIntrospector {
+        private static final long serialVersionUID = 1L;
+        private static final Pattern ACCESSOR = Pattern.compile("(get|set|is)(?=.)(\\p{Lu}*)(.*)");
+
+        @Override
+        public @Nullable String findImplicitPropertyName(MapperConfig<?> config, AnnotatedMember member) {
+            Matcher name = ACCESSOR.matcher(member.getName());
+            return member instanceof AnnotatedMethod && name.matches()
+                    ? name.group(2).toLowerCase(Locale.ROOT) + name.group(3)
+                    : null;
+        }
+    }
+
+    /** Adds the properties that Jackson 2 named differently, and limits which getters may be used as setters. */
+    private static final class Properties extends ValueDeserializerModifier {
+        private static final long serialVersionUID = 1L;
+
+        private final JsonMapper withOldNames;
+        private final boolean usesAllGetters;
+
+        Properties(JsonMapper withOldNames, boolean usesAllGetters) {
+            this.withOldNames = withOldNames;
+            this.usesAllGetters = usesAllGetters;
+        }
+
+        @Override
+        public List<BeanPropertyDefinition> updateProperties(
+                DeserializationConfig config, BeanDescription.Supplier bean, List<BeanPropertyDefinition> usual) {
+            Set<String> names = bean.get().findProperties().stream()
+                    .map(BeanPropertyDefinition::getName)
+                    .collect(Collectors.toSet());
+            List<BeanPropertyDefinition> all = new ArrayList<>(usual);
+            withOldNames._deserializationContext().introspectBeanDescription(bean.getType()).findProperties().stream()
+                    .filter(old -> !names.contains(old.getName()) && old.hasGetter() && !old.hasConstructorParameter())
+                    .filter(old -> old.hasSetter() || old.hasField())
+                    .forEach(all::add);
+            return all;
+        }
+
+        /** Jackson 3 ignores a getter that computes its collection, and adding to that collection could fail. */
+        @Override
+        public BeanDeserializerBuilder updateBuilder(
+                DeserializationConfig config, BeanDescription.Supplier bean, BeanDeserializerBuilder builder) {
+            List<SettableBeanProperty> properties = new ArrayList<>();
+            builder.getProperties().forEachRemaining(properties::add);
+            for (SettableBeanProperty property : properties) {
+                if (property instanceof SetterlessProperty
+                        && !usesAllGetters
+                        && property.getMetadata().getMergeInfo() == null
+                        && !hasFieldFor((AnnotatedMethod) property.getMember(), bean.get())) {
+                    builder.removeProperty(property.getFullName());
+                    builder.addIgnorable(property.getName());
+                }
+            }
+            return builder;
+        }
+
+        /** Returns whether a field that belongs to no property could hold the getter's collection. */
+        private static boolean hasFieldFor(AnnotatedMethod getter, BeanDescription bean) {
+            List<@Nullable AnnotatedField> taken = bean.findProperties().stream()
+                    .map(BeanPropertyDefinition::getField)
+                    .toList();
+            ResolvableType result = ResolvableType.forMethodReturnType(getter.getAnnotated());
+            return StreamSupport.stream(bean.getClassInfo().fields().spliterator(), false)
+                    .filter(field -> !taken.contains(field) && !field.isTransient())
+                    .anyMatch(field -> result.isAssignableFrom(ResolvableType.forField(field.getAnnotated())));
+        }
+    }
+}
