@@ -424,7 +424,7 @@ final class Contests {
     }
 
     /** Returns a contest of this build with the release, which it may trail by no more than the noise. */
-    private static Contest withRelease(String name, String title, int seconds, Entry... work) {
+    static Contest withRelease(String name, String title, int seconds, Entry... work) {
         List<Entry> entries = new ArrayList<>();
         List<Goal> goals = new ArrayList<>();
         for (Entry entry : work) {

@@ -71,6 +71,15 @@ final class InterfaceContests {
                 tls("Put a value", Work.PUT, BOTH, Work.TLS_PUT));
     }
 
+    /** Returns the contests of the part {@code interfaces}, with each entry beside the same work of the release. */
+    static List<Contest> besideRelease() {
+        return all().stream()
+                .filter(contest -> contest.name().startsWith("interfaces-"))
+                .map(contest -> Contests.withRelease(
+                        contest.name(), contest.title(), 2 * contest.seconds(), contest.entries().toArray(Entry[]::new)))
+                .toList();
+    }
+
     private static Contest interfaces(String title, Work plain, int[] sizes, Rival... rivals) {
         return contest("interfaces", title, plain, sizes, CALLERS, rivals);
     }

@@ -211,6 +211,9 @@ public final class Report {
     /** A JVM lives from its first contest to its last. */
     private void runContests(RedisServers redis, List<Path> release, Path directory) throws IOException {
         List<Contest> left = new ArrayList<>(Contests.all(isShort));
+        if (!release.isEmpty()) {
+            left.addAll(InterfaceContests.besideRelease());
+        }
         left.removeIf(contest -> !isChosen(contest.name(), contest.seconds() > 0));
         Map<Jvm, Worker> workers = new HashMap<>();
         while (!left.isEmpty()) {
