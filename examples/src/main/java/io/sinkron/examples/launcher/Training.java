@@ -14,7 +14,7 @@ import java.util.Optional;
 import org.jspecify.annotations.NullMarked;
 
 /**
- * Loads the classes that a server needs, so that the JVM can list them for the class-data archive. Three nodes in this
+ * Loads the classes that a server needs, so that the JVM can put them into its ahead-of-time cache. Three nodes in this
  * process serve locks, queues and the cache over HTTP, on free loopback ports and in a temporary directory.
  */
 @NullMarked

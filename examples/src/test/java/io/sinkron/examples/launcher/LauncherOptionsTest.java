@@ -132,18 +132,37 @@ class LauncherOptionsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"17.0.15, true", "21, true", "25.0.1, false"})
-    void onlyAJvmThatHasTheSamplerGetsItsInterval(String version, boolean hasSampler) throws Exception {
-        write("a jdk/release", "JAVA_VERSION=\"" + version + "\"\n");
-        assertEquals(hasSampler, options().contains("-XX:PerfDataSamplingInterval=2000"));
+    @CsvSource({"1.8.0_452, 1", "17.0.15, 1", "24, 1", "25.0.1, 0", "26, 0"})
+    void anOlderJavaIsRefused(String version, int status) throws Exception {
+        String refusal = "is older than Java 25; install Java 25";
+        Path release = write("a jdk/release", "JAVA_VERSION=\"" + version + "\"\n");
+        assertEquals(status == 1, run(status, "server").err().toString().contains(refusal));
+
+        Files.delete(release);
+        script("a jdk/bin/java", "echo 'openjdk version \"" + version + "\" 2025-04-15' >&2");
+        assertEquals(status == 1, run(status, "server").err().toString().contains(refusal));
     }
 
     @Test
-    void aFailedPreparationKeepsTheArchiveAndLeavesNothing() throws Exception {
-        write("sinkron.jsa", "earlier");
+    void theCacheIsUsedOnlyWithItsJarAndWithoutTheUsersOwn() throws Exception {
+        script(
+                "a jdk/bin/java",
+                "for word; do echo \"$word\"; case $word in -XX:AOTCacheOutput=*) : >\"${word#*=}\" ;; esac; done");
+        write("sinkron.jar", "first");
+        run(0, "prepare");
+        String cache = "-XX:AOTCache=" + root.toRealPath().resolve("sinkron.aot");
+        assertTrue(options().contains(cache));
+        assertFalse(options("-Xshare:off", "demo").contains(cache));
+        write("sinkron.jar", "other");
+        assertFalse(options().contains(cache));
+    }
+
+    @Test
+    void aFailedPreparationKeepsTheCacheAndLeavesNothing() throws Exception {
+        write("sinkron.aot", "earlier");
         script("a jdk/bin/java", "echo no room; exit 1");
         assertEquals("no room", run(1, "prepare").err().get(0));
-        assertEquals("earlier", Files.readString(root.resolve("sinkron.jsa")));
+        assertEquals("earlier", Files.readString(root.resolve("sinkron.aot")));
         try (Stream<Path> files = Files.list(root)) {
             assertFalse(files.anyMatch(file -> file.getFileName().toString().startsWith("prepare")));
         }

@@ -1,6 +1,7 @@
 package io.sinkron.examples.launcher;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.examples.Main;
@@ -13,7 +14,7 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.FileTime;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -40,10 +41,10 @@ class LauncherTest {
 
     /** One test, because the preparation takes most of the time. */
     @Test
-    void aPreparedServerUsesItsArchiveAndABadArchiveIsIgnored() throws Exception {
+    void aPreparedServerUsesItsCacheAndABadCacheIsIgnored() throws Exception {
         Path home = Files.createDirectory(root.resolve("home"));
         Path jar = home.resolve("sinkron.jar");
-        Path archive = home.resolve("sinkron.jsa");
+        Path cache = home.resolve("sinkron.aot");
         writeJar(jar);
         Files.copy(
                 Path.of("src", "main", "sh", "sinkron"), home.resolve("sinkron"), StandardCopyOption.COPY_ATTRIBUTES);
@@ -56,16 +57,17 @@ class LauncherTest {
                 loaded.stream().filter(line -> line.contains("source: file:")).count();
         assertTrue(20 * missed < loaded.size(), missed + " of " + loaded.size() + " classes came from the jar");
 
-        byte[] whole = Files.readAllBytes(archive);
-        Files.write(archive, Arrays.copyOf(whole, whole.length / 2));
+        byte[] whole = Files.readAllBytes(cache);
+        Files.write(cache, Arrays.copyOf(whole, whole.length / 2));
         assertRunsQuietly();
-        Files.write(archive, Arrays.copyOf(Arrays.copyOf(whole, whole.length / 4), whole.length));
+        Files.write(cache, Arrays.copyOf(Arrays.copyOf(whole, whole.length / 4), whole.length));
         assertRunsQuietly();
-        Files.write(archive, whole);
-        run(0, "-Xshare:on", "--version");
-        Files.setLastModifiedTime(jar, FileTime.fromMillis(0));
+        Files.write(cache, whole);
+        assertTrue(usesCache());
+        assertRunsQuietly("-XX:+UseZGC");
+        Files.write(jar, new byte[1], StandardOpenOption.APPEND);
         assertRunsQuietly();
-        run(1, "-Xshare:on", "--version");
+        assertFalse(usesCache());
 
         Files.move(home, root.resolve("new home"));
         Files.delete(root.resolve("a link"));
@@ -90,8 +92,13 @@ class LauncherTest {
                 .toList();
     }
 
-    private void assertRunsQuietly() throws Exception {
-        List<String> said = run(0, "--version");
+    private boolean usesCache() throws Exception {
+        return run(0, "-Xlog:class+load", "--version").stream()
+                .anyMatch(line -> line.contains(Main.class.getName() + " source: shared objects file"));
+    }
+
+    private void assertRunsQuietly(String... options) throws Exception {
+        List<String> said = run(0, Stream.concat(Stream.of(options), Stream.of("--version")).toArray(String[]::new));
         assertTrue(said.size() == 1 && said.get(0).startsWith("sinkron "), said.toString());
     }
 
