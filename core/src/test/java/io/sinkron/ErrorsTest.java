@@ -105,11 +105,11 @@ class ErrorsTest {
         switch (place) {
             case "loop" -> {
                 ((LocalNode) field("node")).onLoss(loss -> FullHeapError.strike());
-                var unused = node.locks().administration().forceReleaseAsync("held", CallOptions.DEFAULT);
+                var _ = node.locks().administration().forceReleaseAsync("held", CallOptions.DEFAULT);
             }
             case "storage" -> {
                 doesDiskFail.set(true);
-                var unused = node.queue("q", Codec.utf8()).sendAsync(Message.of("m"), CallOptions.DEFAULT);
+                var _ = node.queue("q", Codec.utf8()).sendAsync(Message.of("m"), CallOptions.DEFAULT);
             }
             case "timer" -> platform.after(0, failing);
             case "thread" -> platform.thread("test", failing).start();

@@ -206,7 +206,7 @@ class HostRulesTest {
 
             @Override
             public void delete(String key, long version) {
-                var unused = code.get();
+                var _ = code.get();
             }
         };
     }

@@ -85,7 +85,7 @@ class SendObserverTest {
         ends.take();
         assertThrows(QueueFullException.class, () -> mails.send("c"));
         assertInstanceOf(QueueFullException.class, ends.take().orElseThrow());
-        var unused = mails.sendAsync(Message.of("c"), CallOptions.DEFAULT);
+        var _ = mails.sendAsync(Message.of("c"), CallOptions.DEFAULT);
         assertInstanceOf(QueueFullException.class, ends.take().orElseThrow());
 
         node.queues().observeSends((queue, headers) -> failure -> {

@@ -56,7 +56,7 @@ public final class Surge {
         long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNanos);
         assertTrue(millis < 40_000, this::toString);
         while (calls.size() < millis * rate / 1_000) {
-            var unused = next();
+            var _ = next();
         }
         Thread.sleep(20);
     }

@@ -42,7 +42,7 @@ class ThreadLimitTest {
         LockRequest request = LockRequest.exclusive("orders").maxWait(Duration.ofMinutes(1));
         LockHandle holder = node.locks().lock(request);
         CountDownLatch work = new CountDownLatch(3);
-        var unused = node.locks()
+        var _ = node.locks()
                 .withLockAsync(request, CompletableFuture::completedFuture)
                 .thenRun(work::countDown);
         CompletableFuture<Object> event = new CompletableFuture<>();

@@ -50,7 +50,7 @@ public final class LogWriter {
 
     /** Loads this class and the one that {@link #submit} needs. */
     static void loadClasses() {
-        var unused = new Line(() -> {}, null);
+        var _ = new Line(() -> {}, null);
     }
 
     /**

@@ -49,6 +49,7 @@ final class SnapshotReader {
         });
     }
 
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     private void read(SnapshotPiece piece) {
         try {
             ready.accept(

@@ -65,7 +65,7 @@ public abstract class TrackedFuture<T> extends CompletableFuture<T> {
 
     /** Runs an internal action when this stage completes. This doesn't count as receiving the result. */
     final void onEnd(Runnable step) {
-        var unused = super.whenComplete((value, error) -> step.run());
+        var _ = super.whenComplete((value, error) -> step.run());
     }
 
     @Override
@@ -86,7 +86,7 @@ public abstract class TrackedFuture<T> extends CompletableFuture<T> {
      */
     @Override
     public CompletableFuture<T> completeAsync(Supplier<? extends T> supplier, Executor executor) {
-        var unused = supplyAsync(supplier, executor).whenComplete((value, error) -> {
+        var _ = supplyAsync(supplier, executor).whenComplete((value, error) -> {
             if (error == null) {
                 complete(value);
             } else {

@@ -22,7 +22,7 @@ final class Uninterrupted {
     /** Waits until the future is done, or the time is over. Returns whether it is done. */
     static boolean await(CompletableFuture<?> future, long nanos) {
         CountDownLatch done = new CountDownLatch(1);
-        var unused = future.whenComplete((value, error) -> done.countDown());
+        var _ = future.whenComplete((value, error) -> done.countDown());
         return run(nanos, left -> done.await(left, TimeUnit.NANOSECONDS));
     }
 

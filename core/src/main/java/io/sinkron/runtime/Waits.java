@@ -70,7 +70,7 @@ public final class Waits {
         Parking parking = new Parking(nanos);
         // Completing givenUp makes anyOf unregister its callback from the future. Otherwise, repeated waits that time
         // out would pile up callbacks on the same future.
-        var unused = CompletableFuture.anyOf(future, givenUp).whenComplete((value, error) -> parking.wake());
+        var _ = CompletableFuture.anyOf(future, givenUp).whenComplete((value, error) -> parking.wake());
         try {
             ForkJoinPool.managedBlock(parking);
         } catch (InterruptedException | RuntimeException | OutOfMemoryError noSubstitute) {

@@ -17,7 +17,7 @@ public final class OpenOperations {
     public <T> Operation<T> add(Operation<T> operation) {
         if (!isDraining) {
             count.incrementAndGet();
-            var unused = operation.end().whenComplete((result, failure) -> countDown());
+            var _ = operation.end().whenComplete((result, failure) -> countDown());
         }
         return operation;
     }

@@ -30,6 +30,7 @@ class ClientLoopTest {
     private final CompletableFuture<Connection.Context> context = new CompletableFuture<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     private static <T> T proxy(Class<T> type, InvocationHandler handler) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(), new Class<?>[] {type}, (proxy, method, arguments) -> switch (method.getName()) {

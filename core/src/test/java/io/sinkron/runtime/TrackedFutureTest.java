@@ -126,7 +126,7 @@ class TrackedFutureTest {
     @MethodSource("ofBoth")
     void aGrantGoesBackIfTheOtherStageFails(Method method) throws Exception {
         call.complete(GRANT);
-        var unused = follow(method, CompletableFuture.failedFuture(new IllegalStateException()), Runnable::run);
+        var _ = follow(method, CompletableFuture.failedFuture(new IllegalStateException()), Runnable::run);
         until(() -> revoked.get() > 0);
         assertEquals(List.of(0, 1), List.of(runs.get(), revoked.get()));
     }
@@ -136,7 +136,7 @@ class TrackedFutureTest {
     void theGrantOfTheOtherStageStaysToo(Method method) throws Exception {
         RevocableFuture<String> other = future(CompletableFuture.completedFuture("second"), revoked);
         call.complete(GRANT);
-        var unused = follow(method, other, Runnable::run).get(20, TimeUnit.SECONDS);
+        var _ = follow(method, other, Runnable::run).get(20, TimeUnit.SECONDS);
         other.unreachable();
         assertEquals(0, revoked.get());
     }
@@ -145,7 +145,7 @@ class TrackedFutureTest {
     @MethodSource("ofEither")
     void aCallThatTheOtherStageOvertakesEnds(Method method) throws Exception {
         CompletableFuture<String> other = new CompletableFuture<>();
-        var unused = follow(method, other, Runnable::run);
+        var _ = follow(method, other, Runnable::run);
         other.complete("faster");
         assertThrows(CancellationException.class, call::get);
         assertEquals(1, revoked.get());
@@ -262,7 +262,7 @@ class TrackedFutureTest {
 
     @Test
     void aGrantGoesBackIfAStageAfterItIsOvertaken() {
-        var unused = future.exceptionally(failure -> "")
+        var _ = future.exceptionally(failure -> "")
                 .acceptEither(CompletableFuture.completedFuture("faster"), value -> {});
         assertEquals(1, revoked.get());
     }

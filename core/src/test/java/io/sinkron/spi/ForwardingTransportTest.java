@@ -31,6 +31,7 @@ class ForwardingTransportTest {
                     Transport.Context.class,
                     new Transport.Context("c", NodeId.of("n1"), 1, new MessageWire(), (from, start, message) -> {})));
 
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     private static <T> T stub(Class<T> type) {
         return type.cast(Proxy.newProxyInstance(
                 type.getClassLoader(),

@@ -125,7 +125,7 @@ final class ClusterSlots {
             }
             isAsking = true;
         }
-        var unused = source().thenCompose(asked ->
+        var _ = source().thenCompose(asked ->
                         asked.connection().async().clusterSlots().thenAccept(reply -> accept(asked.host(), reply)))
                 .whenComplete((done, error) -> {
                     if (error != null) {

@@ -136,7 +136,7 @@ final class Confirmations {
             }));
         }
         Round next = new Round(commands, CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new)));
-        var unused = loop.schedule(() -> connection.accept(commands), delay, TimeUnit.NANOSECONDS)
+        var _ = loop.schedule(() -> connection.accept(commands), delay, TimeUnit.NANOSECONDS)
                 .addListener(sent -> {
                     if (!sent.isSuccess()) {
                         next.confirmed()

@@ -115,7 +115,7 @@ final class IdExpiry {
     private void visitNext(boolean mayGoOn) {
         List<String> queues = take(mayGoOn && routes.refusal() == null ? AT_ONCE : 0);
         if (!queues.isEmpty()) {
-            var unused = CompletableFuture.allOf(
+            var _ = CompletableFuture.allOf(
                             queues.stream().map(this::visit).toArray(CompletableFuture[]::new))
                     .whenCompleteAsync(
                             (all, error) -> visitNext(error == null),

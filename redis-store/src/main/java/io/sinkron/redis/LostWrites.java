@@ -158,7 +158,7 @@ final class LostWrites {
     private void read(String queue, Counts known, long epoch, RedisChannel channel) {
         String server = channel.server();
         byte[] meta = QueueKeys.meta(prefix, queue);
-        var unused = channel.fields(meta, "epoch", "state")
+        var _ = channel.fields(meta, "epoch", "state")
                 .thenAcceptBoth(
                         channel.fields(QueueKeys.fence(prefix, meta, routes.isCluster()), "epoch"), (own, fence) -> {
                             // The state begins with three 8-byte numbers: the queue's time, its send count and its ack

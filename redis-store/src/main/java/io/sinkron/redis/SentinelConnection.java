@@ -121,6 +121,7 @@ final class SentinelConnection {
         return link;
     }
 
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     private void failed(CompletableFuture<Link> used, Throwable error) {
         boolean wasConnected = !used.isCompletedExceptionally();
         synchronized (this) {

@@ -57,6 +57,7 @@ final class Sentinels {
     private final Map<Host, SentinelConnection> sentinels = new LinkedHashMap<>();
 
     /** One entry for each open connection: the future whose completion ends it, and the primary that it leads to. */
+    @SuppressWarnings("UndefinedEquals") // futures are equal by identity
     private final Map<CompletableFuture<String>, Primary> followers = new HashMap<>();
 
     private long announcements;
@@ -93,7 +94,7 @@ final class Sentinels {
 
     private CompletableFuture<Boolean> after(long millis) {
         CompletableFuture<Boolean> over = new CompletableFuture<>();
-        var unused = timer.schedule(() -> over.complete(true), millis, TimeUnit.MILLISECONDS);
+        var _ = timer.schedule(() -> over.complete(true), millis, TimeUnit.MILLISECONDS);
         return over;
     }
 
@@ -132,7 +133,7 @@ final class Sentinels {
         synchronized (this) {
             open = Map.copyOf(followers); // copied first: a later connection may be based on a newer answer
         }
-        var unused = ask().thenAccept(report -> open.forEach((end, primary) -> {
+        var _ = ask().thenAccept(report -> open.forEach((end, primary) -> {
             if (report.epoch() < primary.epoch()) {
                 return; // only Sentinels that have missed a fail-over have answered
             }
@@ -159,7 +160,7 @@ final class Sentinels {
         for (SentinelConnection sentinel : all) {
             boolean isConnected = sentinel.isConnected();
             CompletableFuture<Report> report = sentinel.ask();
-            var unused = report.thenRun(() -> anyAnswer.complete(true));
+            var _ = report.thenRun(() -> anyAnswer.complete(true));
             reports.add(report);
             if (isConnected) {
                 awaited.add(report);

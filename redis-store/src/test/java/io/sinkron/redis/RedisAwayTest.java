@@ -155,7 +155,7 @@ class RedisAwayTest {
     void aFullRedisLeavesTheNodeReadyToMakeRoom() throws Exception {
         serve(redis.uri());
         redis.command("CONFIG", "SET", "maxmemory", "1");
-        var unused = cache().putAsync("refused", "value", PutOptions.DEFAULT, CallOptions.DEFAULT);
+        var _ = cache().putAsync("refused", "value", PutOptions.DEFAULT, CallOptions.DEFAULT);
         QueueFullException full = assertThrows(QueueFullException.class, () -> queue().send("refused"));
         assertTrue(full.getMessage().contains("Redis"), full.getMessage());
         awaitFinding(this::findings, FindingCode.REDIS_FULL, "maxmemory");

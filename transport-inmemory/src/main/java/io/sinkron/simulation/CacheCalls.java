@@ -61,7 +61,7 @@ final class CacheCalls {
     Object telling(Class<?> type, Object cache, String shownName) {
         return proxies.computeIfAbsent(
                 cache,
-                unused -> Proxy.newProxyInstance(
+                _ -> Proxy.newProxyInstance(
                         type.getClassLoader(),
                         new Class<?>[] {type},
                         (proxy, method, arguments) -> call(cache, shownName, proxy, method, arguments)));
@@ -99,7 +99,7 @@ final class CacheCalls {
             return proxy == arguments[0];
         }
         Consumer<@Nullable Object> end =
-                TOLD.matcher(method.getName()).lookingAt() ? begin(shownName, method, arguments) : unused -> {};
+                TOLD.matcher(method.getName()).lookingAt() ? begin(shownName, method, arguments) : _ -> {};
         Object result;
         try {
             result = method.invoke(cache, arguments);

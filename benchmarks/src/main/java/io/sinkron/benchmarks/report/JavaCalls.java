@@ -101,7 +101,7 @@ final class JavaCalls {
         byte[] value = Workload.value(bytes);
         Contender.forEach(KEYS, key -> cache.putAsync(key, value, PutOptions.DEFAULT, PATIENT));
         return Workload.blocking(number -> {
-                    var unused = cache.getEntry(number % KEYS).orElseThrow();
+                    var _ = cache.getEntry(number % KEYS).orElseThrow();
                 })
                 .closing(cache::destroy);
     }

@@ -110,7 +110,7 @@ final class Overload {
             long begin = System.nanoTime();
             for (long quiet = 0; System.nanoTime() - begin < CLOSED_SECONDS * SECOND; ) {
                 if (room.tryAcquire(10, TimeUnit.MILLISECONDS)) {
-                    var unused = call(System.nanoTime()).whenComplete((result, failure) -> room.release());
+                    var _ = call(System.nanoTime()).whenComplete((result, failure) -> room.release());
                 }
                 quiet = round == 0 ? 0 : lockQuietly(begin, quiet);
             }
@@ -127,7 +127,7 @@ final class Overload {
         for (int calls = 0; calls < rate * seconds; calls++) {
             long due = begin + (long) (calls * (SECOND / rate));
             TimeUnit.NANOSECONDS.sleep(due - System.nanoTime());
-            var unused = call(due);
+            var _ = call(due);
             quiet = lockQuietly(begin, quiet);
         }
         if (System.nanoTime() - begin > (seconds + 1) * SECOND) {
@@ -146,7 +146,7 @@ final class Overload {
         if (due - System.nanoTime() > 0) {
             return calls;
         }
-        var unused = counted(target.lock(QUIET_CLIENT, -quietMade.incrementAndGet()), due, quietGood);
+        var _ = counted(target.lock(QUIET_CLIENT, -quietMade.incrementAndGet()), due, quietGood);
         return calls + 1;
     }
 

@@ -41,7 +41,7 @@ final class OverloadedClients extends Clients implements OverloadTarget {
                 .locks()
                 .lockAsync(LockRequest.exclusive("lock-" + number).maxWait(Duration.ZERO))
                 .thenAccept(lock -> {
-                    var unused = lock.closeAsync();
+                    var _ = lock.closeAsync();
                 });
     }
 

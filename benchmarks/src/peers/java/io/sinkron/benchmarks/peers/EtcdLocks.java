@@ -70,7 +70,7 @@ public abstract class EtcdLocks implements Contender {
             Message lock = new Message().with(1, ByteString.copyFromUtf8("lock-" + number)).with(2, LEASE);
             return members.call(caller, LOCK, lock.encoded(), TIMEOUT).thenAccept(locked -> {
                 ByteString key = field(locked, 2).getLengthDelimitedList().get(0);
-                var unused = members.call(caller, UNLOCK, new Message().with(1, key).encoded());
+                var _ = members.call(caller, UNLOCK, new Message().with(1, key).encoded());
             });
         }
     }

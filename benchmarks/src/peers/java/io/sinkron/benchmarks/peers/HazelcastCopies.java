@@ -6,6 +6,7 @@ import com.hazelcast.config.NearCacheConfig;
 import com.hazelcast.map.IMap;
 import io.sinkron.benchmarks.report.Copies;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.NullMarked;
 
@@ -41,6 +42,6 @@ public final class HazelcastCopies implements Copies.Clients {
 
     @Override
     public long read(int reader, long key) {
-        return maps.get(reader).get(key);
+        return Objects.requireNonNull(maps.get(reader).get(key));
     }
 }

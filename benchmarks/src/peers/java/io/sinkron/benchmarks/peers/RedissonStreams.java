@@ -74,7 +74,7 @@ public class RedissonStreams implements Contender {
                 messages = stream.readGroup(GROUP, "handler", messages.size() == batch ? atOnce : waiting);
                 if (!messages.isEmpty()) {
                     messages.values().forEach(fields -> fields.values().forEach(handovers::handle));
-                    var unused = stream.ackAsync(GROUP, messages.keySet().toArray(StreamMessageId[]::new));
+                    var _ = stream.ackAsync(GROUP, messages.keySet().toArray(StreamMessageId[]::new));
                 }
             }
         } catch (RuntimeException e) {

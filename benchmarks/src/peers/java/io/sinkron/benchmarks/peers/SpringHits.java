@@ -30,7 +30,7 @@ public abstract class SpringHits extends Hits.LocalHits {
 
     private static Function<Long, ?> filled(Function<Long, ?> method) {
         for (long key = 0; key < Contender.KEYS; key++) {
-            var unused = method.apply(key);
+            var _ = method.apply(key);
         }
         return method;
     }

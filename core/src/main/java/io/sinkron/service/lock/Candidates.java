@@ -25,7 +25,7 @@ final class Candidates {
      */
     void start(Consumer<Runnable> start, Supplier<CompletableFuture<Void>> end) {
         if (!add(end)) {
-            var unused = end.get();
+            var _ = end.get();
         }
         start.accept(() -> remove(end));
     }

@@ -45,7 +45,7 @@ final class FinishedTick {
         attempt(Outcome.LOST);
         if (!calls.platform()
                 .awaitUninterruptibly(outcome, CallOptions.DEFAULT.timeout().toNanos())) {
-            var unused = outcome.thenCompose(late -> lock.closeAsync());
+            var _ = outcome.thenCompose(late -> lock.closeAsync());
             throw unknown();
         }
         lock.close();
@@ -68,7 +68,7 @@ final class FinishedTick {
             return;
         }
         LockCommand finish = new LockCommand.FinishTick(lock.owner(), lock.name(), lock.fencingToken(), tick);
-        var unused = calls.inside(Request.replicate(finish), CallOptions.DEFAULT, answer -> answer)
+        var _ = calls.inside(Request.replicate(finish), CallOptions.DEFAULT, answer -> answer)
                 .thenAccept(answer -> {
                     if (answer instanceof LockAnswer.Done) {
                         outcome.complete(Outcome.COUNTED);

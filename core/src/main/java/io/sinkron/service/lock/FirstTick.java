@@ -65,7 +65,7 @@ final class FirstTick {
             settled.complete(null);
             return;
         }
-        var unused = calls.inside(request, CallOptions.DEFAULT, answer -> answer)
+        var _ = calls.inside(request, CallOptions.DEFAULT, answer -> answer)
                 .thenAccept(answer -> {
                     if (answer instanceof LockAnswer) {
                         then.accept(answer);

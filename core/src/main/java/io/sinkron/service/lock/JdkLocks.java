@@ -130,7 +130,7 @@ final class JdkLocks {
                     key.lock(),
                     why);
             for (Grant handle : handles) {
-                var unused = handle.closeAsync();
+                var _ = handle.closeAsync();
             }
         });
     }

@@ -41,7 +41,7 @@ final class LossNotice {
                 return;
             }
         }
-        var unused = run(action);
+        var _ = run(action);
     }
 
     /** Returns a future that completes at the loss, on the thread that calls {@link #tell}. */
@@ -63,7 +63,7 @@ final class LossNotice {
             actions.clear();
         }
         lost.complete(null);
-        var unused = all(due.stream().map(this::run).toList()).thenRun(() -> told.complete(null));
+        var _ = all(due.stream().map(this::run).toList()).thenRun(() -> told.complete(null));
         return told;
     }
 

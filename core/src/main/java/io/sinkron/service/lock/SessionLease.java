@@ -149,7 +149,7 @@ final class SessionLease {
         }
         long sent = platform.nanos();
         CallOptions options = CallOptions.DEFAULT.within(Duration.ofNanos(Math.max(RETRY_NANOS, ttlNanos / 3)));
-        var unused = calls.inside(
+        var _ = calls.inside(
                         (call, deadline) -> new Call.KeepAlive(call, deadline, id),
                         options,
                         answer -> Refusals.expect(answer, SessionOpened.class))

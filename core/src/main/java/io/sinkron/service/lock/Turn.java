@@ -80,7 +80,7 @@ public final class Turn {
                         .holdAtLeast(length)
                         .maxWait(Wanted.LONGEST_WAIT)));
         lookIn(LOOK_MILLIS, null);
-        var unused = acquire.end().whenComplete((grant, error) -> stopLooking());
+        var _ = acquire.end().whenComplete((grant, error) -> stopLooking());
     }
 
     /** Returns a future that completes when the turn is granted, on one of the library's threads. */
@@ -90,7 +90,7 @@ public final class Turn {
 
     /** Uses the granted turn: releases the lock, which the cluster won't grant again until the turn is over. */
     public void use() {
-        var unused = Waits.join(acquire.end()).closeAsync();
+        var _ = Waits.join(acquire.end()).closeAsync();
     }
 
     /** Stops waiting or, if the turn was granted, lets the next one begin at once. Don't call it after {@link #use}. */
@@ -115,7 +115,7 @@ public final class Turn {
 
     private void look(@Nullable LockView before) {
         Request read = Request.replicate(new LockCommand.ReadLock(lock));
-        var unused = calls.inside(read, CallOptions.DEFAULT, answer -> Refusals.expect(answer, LockView.class))
+        var _ = calls.inside(read, CallOptions.DEFAULT, answer -> Refusals.expect(answer, LockView.class))
                 .whenComplete((view, error) -> {
                     if (error == null) {
                         lookIn(clearWay(before, view), view);
@@ -174,6 +174,6 @@ public final class Turn {
     }
 
     private void propose(LockCommand command) {
-        var unused = calls.inside(Request.replicate(command), CallOptions.DEFAULT, answer -> answer);
+        var _ = calls.inside(Request.replicate(command), CallOptions.DEFAULT, answer -> answer);
     }
 }

@@ -161,6 +161,7 @@ final class HandlerThreads {
     }
 
     /** Removes a timed-out thread from {@link #idle}. Returns false if the thread was woken at the last moment. */
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     private synchronized boolean leaves(CompletableFuture<Void> call) {
         return idle.removeIf(each -> each == call);
     }

@@ -65,7 +65,7 @@ final class ObservedSend {
 
     <R> CompletableFuture<R> follow(CompletableFuture<R> send) {
         if (!equals(UNOBSERVED)) {
-            var unused = send.whenComplete((sent, failure) -> end(failure));
+            var _ = send.whenComplete((sent, failure) -> end(failure));
         }
         return send;
     }

@@ -25,7 +25,7 @@ public final class OpenSends {
         CompletableFuture<T> future = send.future();
         if (!open.isDraining()) {
             unconfirmed.incrementAndGet();
-            var unused = send.end().handle((sent, failure) -> {
+            var _ = send.end().handle((sent, failure) -> {
                 boolean isDropped = isStopping && failure != null && isOutage(Failures.cause(failure));
                 return isDropped ? 0 : unconfirmed.decrementAndGet();
             });

@@ -50,7 +50,7 @@ final class Reservation {
 
     /** Completes this reservation with the result or failure of {@code last}. Returns this reservation. */
     Reservation endWith(CompletableFuture<Result> last) {
-        var unused = last.whenComplete((got, error) -> {
+        var _ = last.whenComplete((got, error) -> {
             if (error == null) {
                 result.complete(got);
             } else {

@@ -69,6 +69,7 @@ final class ManualClients {
     }
 
     /** Breaks a client's connection, unnoticed by its member, and connects it to the second member. */
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     void failOver(Party client) {
         way.removeIf(delivery -> delivery.to() == client);
         client.take(new Party.Close(0), now);

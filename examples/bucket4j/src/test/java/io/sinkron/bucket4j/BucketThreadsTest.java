@@ -117,7 +117,7 @@ class BucketThreadsTest {
             AsyncBucketProxy bucket = async(node);
             CompletableFuture<Thread> first = bucket.tryConsume(1).thenApply(isTaken -> Thread.currentThread());
             awaitTokens(blocking, 98);
-            var unused = bucket.tryConsume(1);
+            var _ = bucket.tryConsume(1);
             awaitTokens(blocking, 97);
             assertFalse(first.isDone());
             while (!first.isDone()) {
@@ -139,7 +139,7 @@ class BucketThreadsTest {
         CountDownLatch hung = new CountDownLatch(72);
         CountDownLatch end = new CountDownLatch(1);
         try (Sinkron node = Sinkron.inMemory()) {
-            var unused = node.cache(CacheConfig.builder("products")
+            var _ = node.cache(CacheConfig.builder("products")
                             .loadTimeout(LONG)
                             .loader(key -> {
                                 hung.countDown();

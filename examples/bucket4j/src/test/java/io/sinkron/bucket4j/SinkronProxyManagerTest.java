@@ -165,7 +165,7 @@ class SinkronProxyManagerTest {
         assertTrue(bucket.tryConsume(1).join());
         // The key is busy until all calls wait, so they share a write.
         CompletableFuture<Void> allWait = new CompletableFuture<>();
-        var unused = onThread(() -> held.compute("k", (key, old) -> {
+        var _ = onThread(() -> held.compute("k", (key, old) -> {
             begun.countDown();
             allWait.join();
             return old;

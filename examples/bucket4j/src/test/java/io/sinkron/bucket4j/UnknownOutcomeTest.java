@@ -139,7 +139,7 @@ class UnknownOutcomeTest {
                     return result;
                 }
                 return ((CompletableFuture<?>) result).thenApply(written -> {
-                    var unused = ((BiFunction<String, byte[], byte[]>) arguments[1]).apply("k", outdated);
+                    var _ = ((BiFunction<String, byte[], byte[]>) arguments[1]).apply("k", outdated);
                     return written;
                 });
             }));

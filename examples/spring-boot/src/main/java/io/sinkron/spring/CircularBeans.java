@@ -80,6 +80,7 @@ final class CircularBeans
     }
 
     @Override
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     public Object postProcessAfterInitialization(Object bean, String name) {
         Object scheduled = asScheduled(bean, name);
         if (scheduled != bean) {
@@ -94,6 +95,7 @@ final class CircularBeans
         public void postProcessMergedBeanDefinition(RootBeanDefinition definition, Class<?> type, String name) {}
 
         @Override
+        @SuppressWarnings("ReferenceEquality") // asks for the same instance
         public Object postProcessAfterInitialization(Object bean, String name) {
             Object bare = circular.replaced.get(name);
             return bare != null && circular.withProxy(bare, name) == bean && circular.replaced.remove(name) != null
@@ -103,6 +105,7 @@ final class CircularBeans
     }
 
     /** Returns the proxy of a bare object in a circular reference, and any other bean unchanged. */
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     Object withProxy(Object bean, String name) {
         Cycle cycle = cycles.get(name);
         return cycle != null && bare(cycle.proxy) == bean ? cycle.proxy : bean;
@@ -118,6 +121,7 @@ final class CircularBeans
      * Returns whether this is a proxy of a bean in a circular reference whose scheduled methods bypass their locks. That
      * includes a second proxy of the bare object, such as the one for {@code @Async}, because it lacks the locks.
      */
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     boolean isLeftBare(Object proxy, String name) {
         Cycle cycle = cycles.get(name);
         if (cycle == null || bare(proxy) != bare(cycle.proxy)) {
@@ -169,6 +173,7 @@ final class CircularBeans
      * Spring calls a reactive task as soon as it schedules it, so advice that throws would fail the start. A locked
      * task is safe, because its lock defers all further advice until the subscription.
      */
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     private static boolean runsAdviceAtStart(Advised proxy, Method task, Class<?> type) {
         return ResultKind.isAsynchronous(task.getReturnType())
                 && !isLocked(task)

@@ -30,7 +30,7 @@ final class LockNameConverter implements TypeConverter {
         }
         if (IDENTITY.matcher(String.valueOf(value)).find()) {
             // The match may be a coincidence. KeyTexts throws only if a part of the value really lacks a toString().
-            var unused = KeyTexts.of(value);
+            var _ = KeyTexts.of(value);
         }
         return STANDARD.canConvert(from, to) ? STANDARD.convertValue(value, from, to) : value.toString();
     }

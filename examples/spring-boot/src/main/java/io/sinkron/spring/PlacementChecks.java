@@ -159,6 +159,7 @@ final class PlacementChecks implements AopInfrastructureBean {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     private void checkTwins(Owner bean, AnnotatedMethod<?> source, RunOnce job) {
         if (ScheduledJob.isScheduled(source.method()) && hasActiveSchedule(source)) {
             String named = resolve(job.value());

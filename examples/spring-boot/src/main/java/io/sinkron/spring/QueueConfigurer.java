@@ -73,7 +73,7 @@ final class QueueConfigurer {
     }
 
     private static void configureLater(MessageQueue<Bytes> queue, QueueSettings settings) {
-        var unused = queue.configureAsync(settings, CallOptions.DEFAULT).exceptionally(failure -> {
+        var _ = queue.configureAsync(settings, CallOptions.DEFAULT).exceptionally(failure -> {
             Throwable cause = Futures.cause(failure);
             if (cause instanceof IndeterminateException
                     || (cause instanceof UnavailableException away && away.isRetryable())) {

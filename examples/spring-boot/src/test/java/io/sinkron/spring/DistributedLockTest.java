@@ -35,6 +35,7 @@ class DistributedLockTest {
     }
 
     @Test
+    @SuppressWarnings("LockNotBeforeTry") // the test unlocks as a step of its own
     void holdsWithAndWithoutATimeToLiveAreReentrant() throws InterruptedException {
         DistributedLock lock = registry.obtain("a");
         lock.lock();
@@ -49,6 +50,7 @@ class DistributedLockTest {
     }
 
     @Test
+    @SuppressWarnings("LockNotBeforeTry") // the test unlocks as a step of its own
     void onlyTryLockHeedsAnInterruptOrGivesUp() throws InterruptedException {
         DistributedLock lock = registry.obtain("b");
         Thread.currentThread().interrupt();
@@ -66,6 +68,7 @@ class DistributedLockTest {
 
     @Test
     @Tag("slow")
+    @SuppressWarnings("LockNotBeforeTry") // the test unlocks as a step of its own
     void aLockIsLostAfterItsTimeToLive() throws InterruptedException {
         DistributedLock lock = registry.obtain("c");
         lock.lock(Duration.ofMillis(100));
@@ -89,6 +92,7 @@ class DistributedLockTest {
     }
 
     @Test
+    @SuppressWarnings("LockNotBeforeTry") // the test unlocks as a step of its own
     void anUnlockLeavesTheThreadsOtherLocksHeld() throws InterruptedException {
         DistributedLock first = registry.obtain("first");
         DistributedLock second = registry.obtain("second");

@@ -184,7 +184,7 @@ class FutureLockInTransactionTest {
         });
         inTransaction(() -> {
             blocking.run();
-            var unused = accounts.plain(this::alone);
+            var _ = accounts.plain(this::alone);
         });
         blocking.run();
     }

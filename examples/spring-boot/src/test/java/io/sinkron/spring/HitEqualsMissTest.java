@@ -211,6 +211,7 @@ class HitEqualsMissTest {
     }
 
     @Test
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     void noValueFailsOrIsConsumed() {
         Iterator<String> once = List.of("a").iterator();
         List<Object> deep = new ArrayList<>();

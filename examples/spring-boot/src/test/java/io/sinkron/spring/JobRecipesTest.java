@@ -111,7 +111,7 @@ class JobRecipesTest {
 
         /** Makes the call that Spring made an hour ago. */
         void tick() {
-            var unused = app.getBean(TaskScheduler.class)
+            var _ = app.getBean(TaskScheduler.class)
                     .schedule(() -> call(app, BILLING, "billOpenOrders"), Instant.now());
         }
 

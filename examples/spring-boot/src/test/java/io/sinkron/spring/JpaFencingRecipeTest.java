@@ -226,7 +226,7 @@ class JpaFencingRecipeTest {
 
             // The holder of the lock is failed neither by a stale copy nor by its own earlier credit.
             transaction.executeWithoutResult(status -> {
-                var unused = loadBeforeACredit.apply(20);
+                var _ = loadBeforeACredit.apply(20);
                 credit.accept(10);
                 credit.accept(5);
             });

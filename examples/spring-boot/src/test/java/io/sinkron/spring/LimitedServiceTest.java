@@ -203,7 +203,7 @@ class LimitedServiceTest {
         try (ConfigurableApplicationContext old =
                 Apps.start(parts(Daily.class, cron, untilTheShutdown).toArray())) {
             Daily job = old.getBean(Daily.class);
-            var unused = CompletableFuture.runAsync(job::run, task -> new Thread(task).start());
+            var _ = CompletableFuture.runAsync(job::run, task -> new Thread(task).start());
             Apps.await("the tick has begun", () -> runs.get() == 1);
         }
         try (ConfigurableApplicationContext next = Apps.start(

@@ -118,7 +118,7 @@ class RunOnceEndsTest {
     /** Returns when the application has closed and the call has ended. */
     private void closeDuring(ConfigurableApplicationContext app, Runnable call) {
         CompletableFuture<Void> ended = CompletableFuture.runAsync(call, task -> {
-            var unused = app.getBean(TaskScheduler.class).schedule(task, Instant.now());
+            var _ = app.getBean(TaskScheduler.class).schedule(task, Instant.now());
         });
         CompletableFuture.anyOf(begun, ended).join();
         app.close();

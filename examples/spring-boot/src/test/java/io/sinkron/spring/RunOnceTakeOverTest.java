@@ -169,7 +169,7 @@ class RunOnceTakeOverTest {
 
     private static CompletableFuture<Void> onScheduler(ConfigurableApplicationContext app, Runnable call) {
         return CompletableFuture.runAsync(call, task -> {
-            var unused = app.getBean("jobs", TaskScheduler.class).schedule(task, Instant.now());
+            var _ = app.getBean("jobs", TaskScheduler.class).schedule(task, Instant.now());
         });
     }
 
@@ -267,7 +267,7 @@ class RunOnceTakeOverTest {
         var old = beginTick();
         var busy = start(() -> runs.add("busy"), Scheduling.class, Invoices.class);
         CompletableFuture<Void> otherTask = new CompletableFuture<>();
-        var unused = onScheduler(busy, otherTask::join);
+        var _ = onScheduler(busy, otherTask::join);
         try {
             AvailabilityChangeEvent.publish(busy, ReadinessState.ACCEPTING_TRAFFIC);
             Apps.await("the busy instance waits", () -> waiters() == 1);

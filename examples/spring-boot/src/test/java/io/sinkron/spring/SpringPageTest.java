@@ -61,7 +61,7 @@ class SpringPageTest {
                 .redirectErrorStream(true)
                 .start();
         // JUnit's timeout can't interrupt a read from a silent process.
-        var unused = app.onExit().completeOnTimeout(app, 3, TimeUnit.MINUTES).thenAccept(Process::destroyForcibly);
+        var _ = app.onExit().completeOnTimeout(app, 3, TimeUnit.MINUTES).thenAccept(Process::destroyForcibly);
         try {
             List<String> shown = Manual.block(PAGE, "sold tea")
                     .lines()

@@ -45,6 +45,7 @@ final class Preconditions {
         return new Preconditions(request, ifVersion);
     }
 
+    @SuppressWarnings("MixedMutabilityReturnType") // callers only read the result
     private static List<String> tags(Request request, String field) {
         String text = request.header(field).orElse(null);
         if (text == null) {

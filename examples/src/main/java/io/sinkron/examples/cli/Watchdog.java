@@ -57,7 +57,7 @@ final class Watchdog {
     /** Names the job's command until it ends, after which another process may get its id. */
     void watch(Process command) {
         tell(Long.toString(command.pid()));
-        var unused = command.onExit().thenRun(() -> tell(""));
+        var _ = command.onExit().thenRun(() -> tell(""));
     }
 
     private void tell(String line) {

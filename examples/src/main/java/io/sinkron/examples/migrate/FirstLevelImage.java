@@ -117,7 +117,7 @@ final class FirstLevelImage {
     }
 
     private void each(OldValue of, String component, Consumer<OldValue> writer) {
-        out.list(of.list(component), (unused, element) -> writer.accept(element));
+        out.list(of.list(component), (_, element) -> writer.accept(element));
     }
 
     private void head(Map<String, Long> settings) {

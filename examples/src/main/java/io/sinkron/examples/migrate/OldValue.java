@@ -38,7 +38,7 @@ record OldValue(Object value) {
     OldValue call(String name, Object... arguments) {
         Object[] plain = plain(arguments);
         Method method =
-                METHODS.get(type()).computeIfAbsent(name, unused -> find(type().getDeclaredMethods(), name, plain));
+                METHODS.get(type()).computeIfAbsent(name, _ -> find(type().getDeclaredMethods(), name, plain));
         return reflect(() -> method.invoke(value, plain));
     }
 

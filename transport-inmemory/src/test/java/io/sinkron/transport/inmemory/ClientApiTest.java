@@ -155,7 +155,7 @@ class ClientApiTest {
         Sinkron client = client("shop");
         try (LockHandle a = member.locks().lock(LockRequest.exclusive("a").owner("m"));
                 LockHandle b = client.locks().lock("b", PATIENCE)) {
-            var unused = member.locks()
+            var _ = member.locks()
                     .lockAsync(LockRequest.exclusive("b").owner("m").maxWait(PATIENCE));
             await(() -> !client.locks().administration().status("b").waiters().isEmpty());
             DeadlockException refused =
@@ -168,6 +168,7 @@ class ClientApiTest {
     }
 
     @Test
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     void closeFreesTheLocksAndLikeHaltLeavesNoThread() throws Exception {
         Sinkron member = member();
         Sinkron closed = client("gone-closed");

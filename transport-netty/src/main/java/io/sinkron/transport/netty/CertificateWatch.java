@@ -59,7 +59,7 @@ final class CertificateWatch {
 
     /** Checks the connections once a second, until the sockets are closed. */
     static void start(Sockets sockets, Tls tls) {
-        var unused = sockets.loops()
+        var _ = sockets.loops()
                 .group()
                 .scheduleWithFixedDelay(new CertificateWatch(sockets, tls)::beginCheck, 1, 1, TimeUnit.SECONDS);
     }
@@ -144,7 +144,7 @@ final class CertificateWatch {
 
     private void close(Channel channel, String reason) {
         sockets.log().warn(Subject.REFUSED, "closed the connection with " + channel.remoteAddress() + ": " + reason);
-        var unused = channel.close();
+        var _ = channel.close();
     }
 
     private static List<Certificate> peerChain(SSLSession session) {

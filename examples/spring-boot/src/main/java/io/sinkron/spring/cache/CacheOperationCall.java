@@ -45,6 +45,7 @@ record CacheOperationCall(
      * @param isTyped whether values are stored as the method's return type, and not as their own class. The two forms
      *     can't read each other's lists, so an operation must keep its form from one release to the next
      */
+    @SuppressWarnings("MixedMutabilityReturnType") // callers only read the result
     List<Cache> views(Collection<? extends Cache> caches, boolean isTyped) {
         if (caches instanceof List<? extends Cache> list && list.size() == 1) {
             return List.of(view(list.get(0), isTyped));

@@ -138,7 +138,7 @@ final class CacheOutage {
         } else if (!node.cluster().isReady(ServiceKind.CACHES)) {
             timer.accept(RECOVERY_PAUSE, this::recover);
         } else {
-            var unused = CompletableFuture.completedFuture(null)
+            var _ = CompletableFuture.completedFuture(null)
                     .thenCompose(begun -> probe.get())
                     .thenCompose(served -> makeUp())
                     .whenComplete((done, failure) -> recovered(failure == null));

@@ -27,7 +27,7 @@ record CallWrites(CacheStore store, @Nullable AsyncCacheCall call) {
         if (pending != null) {
             if (isDirect) {
                 // Refuse the value now, because a refusal after the commit wouldn't reach the caller.
-                var unused = encoder.get();
+                var _ = encoder.get();
             }
             pending.put(key, value, encoder, isDirect);
             return store.evictEarly(key.text());

@@ -129,7 +129,7 @@ final class CollectionKinds {
         List<Integer> kinds = new ArrayList<>();
         collect(value, kinds);
         while (!kinds.isEmpty() && kinds.get(kinds.size() - 1) == AS_DECODED) {
-            kinds.remove(kinds.size() - 1);
+            kinds.removeLast();
         }
         return kinds;
     }
@@ -153,7 +153,7 @@ final class CollectionKinds {
 
     private static boolean permitsNull(List<?> list) {
         try {
-            var unused = list.contains(null);
+            var _ = list.contains(null);
             return true;
         } catch (NullPointerException refused) {
             return false;
@@ -163,6 +163,7 @@ final class CollectionKinds {
     /**
      * Converts the collections in a newly decoded value to the given kinds. May modify the value, or return a new one.
      */
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     static @Nullable Object restore(@Nullable Object decoded, Iterator<Integer> kinds)
             throws ReflectiveOperationException {
         if (decoded == null || !kinds.hasNext()) {

@@ -113,6 +113,7 @@ final class LostFields {
         elements.forEach(element -> add(element, copied.hasNext() ? copied.next() : null, part.holder()));
     }
 
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     private Optional<Field> compareFields(Object value, Object copy, @Nullable Field holder) {
         for (Field field : excluded.remaining(value.getClass(), holder)) {
             Object content = ValueFields.read(field, value);

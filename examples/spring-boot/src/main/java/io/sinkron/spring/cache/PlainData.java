@@ -213,6 +213,7 @@ final class PlainData {
     }
 
     /** Returns the objects that a value refers to; for a map, each key and its value. */
+    @SuppressWarnings("MixedMutabilityReturnType") // callers only read the result
     static List<@Nullable Object> parts(Object value) {
         if (isValue(value)) {
             return List.of();

@@ -105,6 +105,7 @@ final class ValueFields {
      * Returns whether a static field of the object's class, or of a superclass outside the JDK, refers to the object.
      * Programs may compare such a constant with {@code ==}, so a copy can't replace it.
      */
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     static boolean isConstant(Object value) {
         for (Field field : FIELDS.get(value.getClass())) {
             if (Modifier.isStatic(field.getModifiers())

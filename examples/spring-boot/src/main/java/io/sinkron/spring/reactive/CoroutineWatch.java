@@ -74,7 +74,7 @@ final class CoroutineWatch extends AbstractCoroutineContextElement implements Th
                 .doOnCancel(() -> call.beforeEachLeave(this::keepForNextJob))
                 .doOnTerminate(this::leave)
                 .doFinally(signal -> {
-                    var unused = subscribed.thenRun(this::leave);
+                    var _ = subscribed.thenRun(this::leave);
                 });
         return Flux.from(subscriber -> {
             try {
@@ -110,13 +110,13 @@ final class CoroutineWatch extends AbstractCoroutineContextElement implements Th
                 .findFirst()
                 .filter(job -> call.enter())
                 .ifPresent(job -> atEnd(job, () -> {
-                    var unused = call.leave();
+                    var _ = call.leave();
                 }));
     }
 
     private void leave() {
         if (!hasLeft.getAndSet(true)) {
-            var unused = call.leave();
+            var _ = call.leave();
         }
     }
 

@@ -109,7 +109,7 @@ public final class ReactiveTransaction {
             if (isRolledBack) {
                 late.dropValues();
             }
-            var unused = correct(write, List.of(late));
+            var _ = correct(write, List.of(late));
         }
     }
 
@@ -173,7 +173,7 @@ public final class ReactiveTransaction {
     /** Ends this transaction unless it has ended. Its outcome is unknown, so the caches evict what it has written. */
     synchronized void abandon() {
         if (!hasEnded) {
-            var unused = end(false);
+            var _ = end(false);
         }
     }
 

@@ -116,7 +116,7 @@ final class TransactionProgress {
     synchronized void follow(ReactiveTransaction transaction) {
         if (followed == null) {
             followed = transaction;
-            var unused = Flux.interval(POLL_INTERVAL)
+            var _ = Flux.interval(POLL_INTERVAL)
                     .any(tick -> transaction.hasEnded() || isOver())
                     .subscribe(over -> transaction.abandon());
         }

@@ -225,7 +225,7 @@ class LoadingUpdatesTest {
                 throw new IOException("the database is away");
             }
         };
-        var unused = cache(MEMBER).putAsync("k", 200L, PutOptions.DEFAULT, PATIENT);
+        var _ = cache(MEMBER).putAsync("k", 200L, PutOptions.DEFAULT, PATIENT);
         nodes.pass(ofMillis(500));
         CompletableFuture<?> removal = cache(CLIENT).removeAsync("k", PATIENT);
         nodes.pass(ofSeconds(1));
@@ -279,7 +279,7 @@ class LoadingUpdatesTest {
         CompletableFuture<?> slow = cache(MEMBER).mergeAsync("k", -3L, Long::sum, PutOptions.DEFAULT, PATIENT);
         nodes.pass(ofMillis(500));
         IntStream.range(0, 40).forEach(i -> {
-            var unused = cache(1).putAsync("other" + i, 1L, PutOptions.DEFAULT, PATIENT);
+            var _ = cache(1).putAsync("other" + i, 1L, PutOptions.DEFAULT, PATIENT);
         });
         nodes.pass(ofSeconds(5));
         CompletableFuture<?> next = cache(2).mergeAsync("k", -3L, Long::sum, PutOptions.DEFAULT, PATIENT);

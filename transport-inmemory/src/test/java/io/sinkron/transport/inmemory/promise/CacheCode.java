@@ -39,7 +39,7 @@ final class CacheCode implements CacheWriter<String, String> {
                 .writeTimeout(LONG)
                 .build());
         // Once the members know of one listener, a further one gets the very next change.
-        Subscription unused = cache.listen(event -> {});
+        Subscription _ = cache.listen(event -> {});
     }
 
     /** Makes a call with a new key. The result completes when the code has run. */
@@ -59,7 +59,7 @@ final class CacheCode implements CacheWriter<String, String> {
     }
 
     private CompletableFuture<?> listenAndPut(String key) {
-        Subscription unused = cache.listen(event -> {
+        Subscription _ = cache.listen(event -> {
             if (event instanceof CacheEvent.Changed<String> changed
                     && changed.key().equals(key)) {
                 run(key);

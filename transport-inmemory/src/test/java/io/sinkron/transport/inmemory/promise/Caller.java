@@ -220,7 +220,7 @@ final class Caller {
 
     /** Makes an asynchronous call and waits for it, or gives it up. A result that is returned belongs to the caller. */
     <T> Ending<T> await(Duration wait, Supplier<CompletableFuture<T>> call) {
-        return await(wait, CallOptions.DEFAULT, unused -> call.get());
+        return await(wait, CallOptions.DEFAULT, _ -> call.get());
     }
 
     /** As {@link #await(Duration, Supplier)}, for a call with options. */

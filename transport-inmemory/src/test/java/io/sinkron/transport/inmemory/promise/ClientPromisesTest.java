@@ -339,7 +339,7 @@ class ClientPromisesTest {
         cluster.run(client, () -> cluster.node(client).cluster().subscribe(event -> {}));
         cluster.network().clog(cluster.host(member).id(), cluster.host(client).id(), true);
         for (int i = 0; i < 10_000; i++) {
-            var unused = cluster.node(client).queues().statusAsync("none", PATIENT);
+            var _ = cluster.node(client).queues().statusAsync("none", PATIENT);
         }
         for (int round = 0; round < 20; round++) {
             Duration began = cluster.now();

@@ -117,7 +117,7 @@ final class Debouncing implements Activity {
         try {
             QueueStats stats = queue.stats();
             return stats.ready() + stats.delayed() + stats.inFlight() > 0;
-        } catch (NoSuchQueueException unused) {
+        } catch (NoSuchQueueException _) {
             return false;
         }
     }

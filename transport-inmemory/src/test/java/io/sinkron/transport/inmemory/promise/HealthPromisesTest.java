@@ -87,7 +87,7 @@ class HealthPromisesTest {
 
     /** Makes a write, and doesn't wait for it. */
     private void write(int node) {
-        var unused = three.begin(node, () -> locks(node).tryLock("written"));
+        var _ = three.begin(node, () -> locks(node).tryLock("written"));
     }
 
     @ParameterizedTest
@@ -461,7 +461,7 @@ class HealthPromisesTest {
 
     @Test
     void callersThatWaitForTheLockOfAJobCountToo() {
-        var unused = three.begin(0, () -> locks(0).runOnce("report", 1, lock -> three.sleepUninterruptibly(0, WAIT)));
+        var _ = three.begin(0, () -> locks(0).runOnce("report", 1, lock -> three.sleepUninterruptibly(0, WAIT)));
         for (long tick : List.of(2L, 3L)) {
             pass(5);
             LockRequest request = LockRequest.exclusive("report").maxWait(Duration.ofMinutes(5));

@@ -137,7 +137,7 @@ class ListenerPromisesTest {
         cut(member, writer);
         listen(member);
         if (writes) {
-            var unused = three.begin(writer, () -> pages.put(key, "second"));
+            var _ = three.begin(writer, () -> pages.put(key, "second"));
         }
         three.pass(Duration.ofMillis(500));
         three.heal();
@@ -200,7 +200,7 @@ class ListenerPromisesTest {
         open(2);
         three.pass(Duration.ofSeconds(1));
         for (int thread = 0; thread < 4; thread++) {
-            var unused = three.begin(
+            var _ = three.begin(
                     1,
                     () -> IntStream.range(0, 100)
                             .mapToLong(i -> pages.put("hot", "v"))

@@ -106,7 +106,7 @@ class LoadPromisesTest {
                 running.decrementAndGet();
             }
         }));
-        var unused = cluster.begin(0, () -> cache.getAll(keys(100)));
+        var _ = cluster.begin(0, () -> cache.getAll(keys(100)));
         cluster.pass(SECOND);
         assertEquals(SlowCode.BOUND, running.get());
         cluster.pass(SECOND.plus(QUERY));
@@ -159,7 +159,7 @@ class LoadPromisesTest {
     void aBurstBesideAHungCacheGetsSpareThreadsOfItsOwn() {
         var hung = open(0, CacheConfig.builder("hung").loader(taking(0, MINUTE, "never")));
         var healthy = open(0, config().loader(taking(0, Duration.ofMillis(200), "row")));
-        var unused = cluster.begin(0, () -> hung.getAll(keys(100)));
+        var _ = cluster.begin(0, () -> hung.getAll(keys(100)));
         cluster.pass(SECOND.multipliedBy(2));
         assertEquals(Map.of(), cluster.call(0, () -> healthy.getAll(keys(1_000)).failures()));
     }
@@ -197,7 +197,7 @@ class LoadPromisesTest {
         var refreshed = onOneDatabase(1, SECOND.multipliedBy(2), most).get(0);
         var cold = open(0, config().loader(taking(0, MINUTE, "late")));
         cluster.run(0, () -> keys(60).forEach(key -> refreshed.get(key, absent -> "old")));
-        var unused = cluster.begin(0, () -> cold.getAll(keys(100)));
+        var _ = cluster.begin(0, () -> cold.getAll(keys(100)));
         cluster.pass(SECOND.multipliedBy(2));
         cluster.run(0, () -> keys(60).forEach(refreshed::get));
         cluster.pass(SECOND.multipliedBy(2));
@@ -214,7 +214,7 @@ class LoadPromisesTest {
     @ValueSource(ints = {0, CLIENT})
     void loadsThatWaitAtTheBoundAreAWarningForAsLong(int host) {
         var cache = open(host, config().loadTimeout(MINUTE).loader(taking(host, SECOND.multipliedBy(20), "v")));
-        var unused = cluster.begin(host, () -> cache.getAll(keys(SlowCode.BOUND)));
+        var _ = cluster.begin(host, () -> cache.getAll(keys(SlowCode.BOUND)));
         cluster.pass(SECOND.multipliedBy(2));
         assertEquals(List.of(), warnings(host));
 
@@ -230,7 +230,7 @@ class LoadPromisesTest {
     @Test
     void theWarningEndsWithItsCache() {
         var cache = open(0, config().loader(taking(0, MINUTE, "v")));
-        var unused = cluster.begin(0, () -> cache.getAll(keys(SlowCode.BOUND + 1)));
+        var _ = cluster.begin(0, () -> cache.getAll(keys(SlowCode.BOUND + 1)));
         cluster.until(() -> !warnings(0).isEmpty());
         cluster.run(0, cache::close);
         cluster.pass(SECOND);
@@ -255,7 +255,7 @@ class LoadPromisesTest {
                     0, () -> here.get("k", key -> loads.compareAndSet(0, reader + 1) ? first.load(key) : "v")));
         }
         cluster.pass(QUERY);
-        var unused = readers.remove(loads.get() - 1);
+        var _ = readers.remove(loads.get() - 1);
         readers.add(cluster.begin(0, () -> here.get("k", key -> "v")));
         readers.add(cluster.begin(1, () -> there.get("k", key -> "v")));
         return readers;
@@ -297,7 +297,7 @@ class LoadPromisesTest {
         var staying = open(1, config().loader(key -> "new"));
         // The second reader waits at the closing node, and must not take the claim over.
         for (int i = 0; i < 2; i++) {
-            var unused = cluster.begin(host, () -> closing.get("k"));
+            var _ = cluster.begin(host, () -> closing.get("k"));
             cluster.pass(QUERY);
         }
         var read = cluster.begin(1, () -> staying.get("k"));
@@ -313,7 +313,7 @@ class LoadPromisesTest {
     }
 
     private void close(int host) {
-        var unused = cluster.begin(host, () -> cluster.node(host).shutdown(SECOND.multipliedBy(5)));
+        var _ = cluster.begin(host, () -> cluster.node(host).shutdown(SECOND.multipliedBy(5)));
     }
 
     @ParameterizedTest
@@ -347,7 +347,7 @@ class LoadPromisesTest {
             }
         }));
         var staying = open(1, config().loader(key -> "about to be deleted"));
-        var unused = cluster.begin(CLIENT, () -> closing.remove("k"));
+        var _ = cluster.begin(CLIENT, () -> closing.remove("k"));
         cluster.pass(QUERY);
         close(CLIENT);
         assertThrows(UnavailableException.class, () -> cluster.run(1, () -> staying.get("k")));
@@ -439,7 +439,7 @@ class LoadPromisesTest {
     @Test
     void aReaderGetsNoLoadFromBeforeARemoval() {
         var cache = tooSmall(0);
-        var unused = cluster.begin(0, () -> cache.get("k", taking(0, SECOND, "old" + LARGE)));
+        var _ = cluster.begin(0, () -> cache.get("k", taking(0, SECOND, "old" + LARGE)));
         cluster.pass(QUERY);
         var waiting = cluster.begin(0, () -> cache.get("k"));
         cluster.pass(QUERY);

@@ -56,7 +56,7 @@ class RunUntilDonePromisesTest {
         CompletableFuture<Boolean> throwing = call(0, 7, () -> {
             throw new IllegalStateException("no database");
         });
-        var unused = call(dying, 7, () -> three.sleepUninterruptibly(dying, Duration.ofHours(1)));
+        var _ = call(dying, 7, () -> three.sleepUninterruptibly(dying, Duration.ofHours(1)));
         CompletableFuture<Boolean> finishing = call(client, 7, () -> {});
         CompletableFuture<Boolean> last = call(1, 7, () -> {});
         assertThrows(IllegalStateException.class, () -> three.await(throwing));

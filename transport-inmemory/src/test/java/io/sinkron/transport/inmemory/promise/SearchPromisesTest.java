@@ -261,7 +261,7 @@ class SearchPromisesTest {
         for (int i = 0; i < 10; i++) {
             String name = "other" + i;
             write(1, 4, written);
-            var unused = cluster.begin(
+            var _ = cluster.begin(
                     0,
                     () -> cluster.node(0)
                             .cache(name, Codec.utf8(), Codec.longs())

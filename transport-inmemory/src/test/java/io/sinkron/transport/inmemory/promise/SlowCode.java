@@ -30,7 +30,7 @@ final class SlowCode {
             int host = i;
             cluster.run(host, () -> {
                 for (int call = 0; call < CALLS; call++) {
-                    var unused = slow.get(host).offer(slowKind, host + " " + call, () -> {
+                    var _ = slow.get(host).offer(slowKind, host + " " + call, () -> {
                         blocked.incrementAndGet();
                         cluster.sleepUninterruptibly(host, Duration.ofSeconds(60));
                     });

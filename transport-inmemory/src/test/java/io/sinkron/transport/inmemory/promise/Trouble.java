@@ -75,7 +75,7 @@ enum Trouble {
                     UnavailableException.class,
                     () -> cluster.run(0, () -> {
                         for (int i = 0; i <= MAX_LOCKS; i++) {
-                            var unused = cluster.node(0).locks().lock("held " + i, LONG);
+                            var _ = cluster.node(0).locks().lock("held " + i, LONG);
                         }
                     }));
         }
@@ -140,7 +140,7 @@ enum Trouble {
         void begin(SimulatedNodes cluster) {
             everywhere(cluster, (host, node) -> {
                 for (int i = 0; i < SLOW; i++) {
-                    var unused = queue(node, "slow").sendAsync(Message.of("m"), CallOptions.DEFAULT);
+                    var _ = queue(node, "slow").sendAsync(Message.of("m"), CallOptions.DEFAULT);
                 }
                 return queue(node, "slow")
                         .subscribe(
@@ -278,7 +278,7 @@ enum Trouble {
     private static void everywhere(SimulatedNodes cluster, BiFunction<Integer, Sinkron, ?> code) {
         for (int i = 0; i < HOSTS; i++) {
             int host = i;
-            var unused = cluster.call(host, () -> code.apply(host, cluster.node(host)));
+            var _ = cluster.call(host, () -> code.apply(host, cluster.node(host)));
         }
     }
 
@@ -290,7 +290,7 @@ enum Trouble {
             int host = i;
             floods.add(cluster.begin(host, () -> {
                 for (int n = 1; ; n++) {
-                    var unused = call.apply(cluster.node(host), n * HOSTS + host);
+                    var _ = call.apply(cluster.node(host), n * HOSTS + host);
                     if (n % calls == 0) {
                         cluster.sleep(host, Duration.ofMillis(20));
                     }

@@ -96,7 +96,7 @@ class CacheBurstTest {
         cluster.network().quality(new LinkQuality(2_000_000, 0, 0, 0, 0, 0, 0));
         CompletableFuture<?> emptied = cluster.call(client, () -> {
             for (int i = 0; i < 300; i++) {
-                var unused = cache.putAsync("hot", "", PutOptions.DEFAULT, CallOptions.DEFAULT);
+                var _ = cache.putAsync("hot", "", PutOptions.DEFAULT, CallOptions.DEFAULT);
             }
             return cache.invalidateAllAsync(CallOptions.DEFAULT);
         });

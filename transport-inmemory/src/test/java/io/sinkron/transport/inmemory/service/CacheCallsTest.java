@@ -256,7 +256,7 @@ class CacheCallsTest {
         CoherentCache<String, String> cache = open();
         node.pass(3_000);
         node.loseAnswers(step).once();
-        var unused = cache.invalidateAllAsync(DEFAULT);
+        var _ = cache.invalidateAllAsync(DEFAULT);
         assertEquals(2, searchesWithin(10_000));
     }
 
@@ -409,7 +409,7 @@ class CacheCallsTest {
         CoherentCache<String, String> cache = open();
         Thread caller = Thread.currentThread();
         Rule late = node.holdAnswers(Claim.class);
-        var unused = node.begin(() -> {
+        var _ = node.begin(() -> {
             late.awaitUse();
             caller.interrupt();
             return true;
@@ -489,7 +489,7 @@ class CacheCallsTest {
         Rule followUps = node.holdCalls(Update.class);
         Rule unknown = node.answer(CacheRequest.Put.class, InterceptedNode.UNKNOWN);
         for (int i = 0; i < 10_000; i++) {
-            var unused = cache.putAsync("k" + i, "v", PutOptions.DEFAULT, DEFAULT);
+            var _ = cache.putAsync("k" + i, "v", PutOptions.DEFAULT, DEFAULT);
         }
         node.pass(100);
         unknown.end();
@@ -843,7 +843,7 @@ class CacheCallsTest {
     void aSlowFunctionHoldsUpNoWriteOfTheNextGeneration() {
         CoherentCache<String, String> ordered = node.sinkron.cache("ordered", Codec.utf8(), Codec.utf8());
         CompletableFuture<Void> begun = new CompletableFuture<>();
-        var unused = ordered.computeAsync(
+        var _ = ordered.computeAsync(
                 "k",
                 (key, old) -> {
                     begun.complete(null);

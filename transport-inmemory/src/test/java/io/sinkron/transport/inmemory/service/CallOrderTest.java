@@ -233,7 +233,7 @@ class CallOrderTest {
         if (stopsMember) {
             writes.values().forEach(ofKey -> ofKey.forEach(write -> cluster.await(write.version())));
             burst(writes, 2 * largestBurst, keys, true);
-            var unused = cluster.begin(1, () -> cluster.node(1).shutdown(ofSeconds(5)));
+            var _ = cluster.begin(1, () -> cluster.node(1).shutdown(ofSeconds(5)));
         }
         for (int round = 0; round < 10; round++) {
             burst(writes, largestBurst / 5, keys, true);

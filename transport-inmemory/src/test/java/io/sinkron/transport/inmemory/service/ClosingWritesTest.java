@@ -77,7 +77,7 @@ class ClosingWritesTest {
             cluster.run(0, () -> cache.put("first", "v"));
             cluster.pass(ofSeconds(2));
             cluster.store().away(true);
-            var unused = cluster.call(0, () -> cache.putAsync("k", "v", PutOptions.DEFAULT, CallOptions.DEFAULT));
+            var _ = cluster.call(0, () -> cache.putAsync("k", "v", PutOptions.DEFAULT, CallOptions.DEFAULT));
             Duration began = cluster.now();
             cluster.run(0, () -> cluster.node(0).shutdown(ofSeconds(5)));
             SimulatedNodes.assertBetween(
@@ -92,7 +92,7 @@ class ClosingWritesTest {
             int closing = isClient ? cluster.addClient() : 0;
             CoherentCache<String, String> cache = cluster.call(closing, () -> cache(cluster, closing));
             cluster.call(closing, () -> cluster.node(closing).locks().lock("l", ofSeconds(1)));
-            var unused = cluster.call(
+            var _ = cluster.call(
                     closing,
                     () -> cache.computeAsync(
                             "k",

@@ -102,7 +102,7 @@ class ClusterCallsTest {
     @Test
     void aBackupAtAStoppedNodeWaitsForNoWriteBack() {
         node.sinkron.halt();
-        var unused = cluster.openBackupAsync(DEFAULT);
+        var _ = cluster.openBackupAsync(DEFAULT);
         assertEquals(1, node.calls(LockCommand.ReadLocks.class).size());
     }
 
@@ -146,7 +146,7 @@ class ClusterCallsTest {
     void aSubscriberSeesAVoterJoinUntilItHasCaughtUp() {
         List<NodeEvent> events = new ArrayList<>();
         try (Subscription subscription = cluster.subscribe(events::add)) {
-            var unused = cluster.reconfigureAsync(MembershipChange.addVoter(NodeId.of("n2"), ""), DEFAULT);
+            var _ = cluster.reconfigureAsync(MembershipChange.addVoter(NodeId.of("n2"), ""), DEFAULT);
             node.until(() -> events.stream().anyMatch(NodeEvent.MembersChanged.class::isInstance));
             assertEquals(0, subscription.lost());
         }

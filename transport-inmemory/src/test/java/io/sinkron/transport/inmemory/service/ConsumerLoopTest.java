@@ -573,7 +573,7 @@ class ConsumerLoopTest {
         QueueConsumer consumer = queue.subscribe(message -> {
             note(message);
             if (message.attempt() == 1) {
-                var unused = message.postponeAsync(Duration.ofMinutes(10));
+                var _ = message.postponeAsync(Duration.ofMinutes(10));
             }
         });
         node.until(() -> begun.size() == 2);

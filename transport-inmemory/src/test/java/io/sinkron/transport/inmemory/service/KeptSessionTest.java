@@ -88,7 +88,7 @@ class KeptSessionTest {
     void aSlowAnswerDoesNotDelayTheNextKeepAlive() {
         Rule opening = node.holdAnswers(OpenSession.class);
         Rule late = node.holdAnswers(KeepAlive.class);
-        var unused = node.begin(() -> node.sinkron.locks().lock("a", ofSeconds(20)));
+        var _ = node.begin(() -> node.sinkron.locks().lock("a", ofSeconds(20)));
         node.pass(3_000);
         opening.end();
         late.awaitUse();

@@ -220,7 +220,7 @@ class LastWritesTest {
             cluster.store().away(true);
             cluster.run(0, () -> {
                 node.cache("used", Codec.utf8(), Codec.utf8()).put("k", "v");
-                var unused = node.queue("q", Codec.utf8()).sendLatestAsync("key", "m", ZERO, PATIENT);
+                var _ = node.queue("q", Codec.utf8()).sendLatestAsync("key", "m", ZERO, PATIENT);
             });
             CompletableFuture<?> stopped = cluster.begin(0, () -> node.shutdown(CLOSE_PATIENCE));
             cluster.pass(ofMillis(500));
@@ -242,7 +242,7 @@ class LastWritesTest {
         three.pass(ofSeconds(2));
         three.store().away(true);
         Sinkron node = three.node(member);
-        var unused = three.call(member, () -> sendEveryKind(member));
+        var _ = three.call(member, () -> sendEveryKind(member));
         CompletableFuture<?> stopped = three.begin(member, () -> node.shutdown(CLOSE_PATIENCE));
         three.pass(ofMillis(300));
 
@@ -257,7 +257,7 @@ class LastWritesTest {
         three.store().away(true);
         int owner = three.index(three.node(0).internals().ring().owner("q"));
         Sinkron node = three.node(owner);
-        var unused = three.call(owner, () -> sendEveryKind(owner));
+        var _ = three.call(owner, () -> sendEveryKind(owner));
         three.until(() -> !node.cluster().isReady(ServiceKind.QUEUES));
         CompletableFuture<?> stopped = three.begin(owner, () -> node.shutdown(CLOSE_PATIENCE));
         three.pass(ofMillis(50));
@@ -269,7 +269,7 @@ class LastWritesTest {
     @Test
     void aStuckSendLeavesTimeForTheRemoval() {
         three.store().away(true);
-        var unused = three.call(0, () -> sendEveryKind(0));
+        var _ = three.call(0, () -> sendEveryKind(0));
         three.run(0, () -> three.node(0).leave(ofSeconds(2)));
         three.until(() -> three.node(1).cluster().members().size() == 2);
     }
@@ -279,7 +279,7 @@ class LastWritesTest {
         int client = three.addClient();
         IntStream.range(0, 3).forEach(three::isolate);
         three.pass(ofSeconds(5));
-        var unused = three.call(client, () -> sendEveryKind(client));
+        var _ = three.call(client, () -> sendEveryKind(client));
         Duration began = three.now();
         three.run(client, () -> three.node(client).shutdown(ofSeconds(30)));
         SimulatedNodes.assertBetween(ZERO, CLOSE_PATIENCE, three.now().minus(began));
@@ -294,7 +294,7 @@ class LastWritesTest {
         Duration began = three.now();
         three.run(0, () -> {
             while (!stopped.isDone()) {
-                var unused = queue(0, "q").sendLatestAsync("key", "m", ZERO, PATIENT);
+                var _ = queue(0, "q").sendLatestAsync("key", "m", ZERO, PATIENT);
                 three.sleep(0, ofMillis(1));
             }
         });

@@ -48,7 +48,7 @@ class OverloadedCallersTest {
         queue.subscribe(
                 message -> {
                     attempts.add(message.attempt());
-                    var unused = message.ackAsync();
+                    var _ = message.ackAsync();
                 },
                 ConsumerOptions.defaults().rate(100, ofSeconds(1)));
         for (int i = 0; i < steps.size(); i++) {

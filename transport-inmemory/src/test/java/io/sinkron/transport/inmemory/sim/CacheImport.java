@@ -82,7 +82,7 @@ final class CacheImport {
         CompletableFuture<?> put = cache.putAsync(key, value, PutOptions.DEFAULT, CallOptions.DEFAULT);
         CompletableFuture<?> last =
                 stays ? put : put.thenCompose(version -> cache.removeAsync(key, CallOptions.DEFAULT));
-        var unused = last.whenComplete((result, failure) -> {
+        var _ = last.whenComplete((result, failure) -> {
             if (failure == null) {
                 acknowledged.put(key, stays);
             } else {

@@ -569,7 +569,7 @@ class ConsumersTest {
                     for (Delivery<String> job : rest) {
                         assertEquals(1, job.attempt(), job + " after a close at " + untilTheClose);
                         note(job);
-                        var unused = job.ackAsync();
+                        var _ = job.ackAsync();
                     }
                     rest = jobs().receive(messages, Duration.ZERO);
                 }

@@ -174,7 +174,7 @@ class GrayFailuresTest {
         start();
         three.host(0).rate(1);
         slow(0, 250);
-        var unused = three.begin(0, () -> queue(0, 0).send("m".repeat(700_000)));
+        var _ = three.begin(0, () -> queue(0, 0).send("m".repeat(700_000)));
         within(6, () -> status().term() > before.term());
     }
 
@@ -183,7 +183,7 @@ class GrayFailuresTest {
         start();
         IntStream.range(0, 3).forEach(three::isolate);
         // With the longest log, and no link between the others, only the first member can win.
-        var unused = three.begin(0, () -> queue(0, 0).send("one"));
+        var _ = three.begin(0, () -> queue(0, 0).send("one"));
         pass(2);
         three.heal();
         three.network().cut(id(1), id(2), true);
@@ -229,7 +229,7 @@ class GrayFailuresTest {
         three.machines().forEach(member -> member.disk().slowSyncs(1_100 * MILLI));
         IntStream.range(0, 3).forEach(node -> slow(node, 95));
         for (int second = 0; second < 25; second++) {
-            var unused = three.begin(0, () -> queue(0, 0).send("one"));
+            var _ = three.begin(0, () -> queue(0, 0).send("one"));
             pass(1);
         }
         assertEquals(before.term(), status().term());
@@ -333,7 +333,7 @@ class GrayFailuresTest {
         slow(2, 600);
         // The member keeps asking the store for these keys under the view that it knows, and is told of a newer one.
         for (int tenth = 0; tenth < 120; tenth++) {
-            var unused = cache(tenth % 3).getAsync("absent" + tenth, CallOptions.DEFAULT);
+            var _ = cache(tenth % 3).getAsync("absent" + tenth, CallOptions.DEFAULT);
             three.pass(Duration.ofMillis(100));
             assertTrue(tenth > 70 || isInView(2));
         }

@@ -50,7 +50,7 @@ final class MirroredRows {
         var loaded = nodes.call(node, () -> cache(node, "loaded"));
         var written = nodes.call(node, () -> cache(node, "put"));
         for (int thread = 0; thread < 2; thread++) {
-            var unused = nodes.begin(node, () -> {
+            var _ = nodes.begin(node, () -> {
                 while (!isOver) {
                     try {
                         read(node, loaded, random.nextInt(ROWS));

@@ -104,7 +104,7 @@ class SurgeSimulationTest {
                                     member -> member.pause(Duration.ofSeconds(2).toNanos()));
                 }
                 int due = 1 + (step == 70 ? 300 : 0) + (step == 100 ? 350 : 0);
-                var unused = cluster.begin(
+                var _ = cluster.begin(
                         client,
                         () -> sends.addAll(Stream.generate(send).limit(due).toList()));
                 cluster.pass(Duration.ofMillis(100));
@@ -206,7 +206,7 @@ class SurgeSimulationTest {
             for (int step = 0; step < 20 * seconds; step++) {
                 int due = Math.min((step + 1) * rate / 20 - step * rate / 20, mostOpen - (made - good - failed));
                 int caller = callers.get(step % callers.size());
-                var unused = cluster.begin(caller, () -> call(cluster.node(caller), due));
+                var _ = cluster.begin(caller, () -> call(cluster.node(caller), due));
                 if (step % 20 == 0) {
                     var unusedToo = cluster.begin(
                             bystander, () -> quiet.add(lock(cluster.node(bystander), "quiet" + quiet.size())));
@@ -218,7 +218,7 @@ class SurgeSimulationTest {
 
         private int call(Sinkron node, int count) {
             for (int i = 0; i < count; i++) {
-                var unused = call(node, LONG_NAME + made++).whenComplete((result, failure) -> {
+                var _ = call(node, LONG_NAME + made++).whenComplete((result, failure) -> {
                     good += failure == null ? 1 : 0;
                     failed += failure == null ? 0 : 1;
                     unknown += failure != null && Failures.cause(failure) instanceof IndeterminateException ? 1 : 0;
@@ -247,7 +247,7 @@ class SurgeSimulationTest {
             return node.locks()
                     .lockAsync(LockRequest.exclusive(name).maxWait(Duration.ofSeconds(4)))
                     .thenAccept(lock -> {
-                        var unused = lock.closeAsync();
+                        var _ = lock.closeAsync();
                     });
         }
     }

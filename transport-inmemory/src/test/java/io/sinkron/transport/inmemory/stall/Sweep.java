@@ -183,7 +183,7 @@ final class Sweep implements AutoCloseable {
     }
 
     private void begin(int node, Part part, CompletableFuture<Void> end) {
-        var unused = cluster.begin(node, () -> {
+        var _ = cluster.begin(node, () -> {
             try {
                 part.run(cluster.node(node));
                 return end.complete(null);
