@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.examples.Main;
+import io.sinkron.examples.cli.Cli;
 import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Program;
 import java.io.File;
@@ -94,7 +95,7 @@ class LauncherTest {
 
     private boolean usesCache() throws Exception {
         return run(0, "-Xlog:class+load", "--version").stream()
-                .anyMatch(line -> line.contains(Main.class.getName() + " source: shared objects file"));
+                .anyMatch(line -> line.contains(Cli.class.getName() + " source: shared objects file"));
     }
 
     private void assertRunsQuietly(String... options) throws Exception {
