@@ -58,12 +58,11 @@ final class FreshNames {
      * @param hosts reads the hosts file
      * @param servers chooses the name servers; the identity for those of this machine
      */
-    @SuppressWarnings("deprecation") // Netty 4.1.113 has no datagramChannelType
     FreshNames(Supplier<HostsFileEntriesProvider> hosts, UnaryOperator<DnsNameResolverBuilder> servers, Jvm jvm) {
         this.hosts = hosts;
         this.jvm = jvm;
         this.resolvers = new DnsAddressResolverGroup(servers.apply(new DnsNameResolverBuilder())
-                .channelType(Transports.datagramChannelClass())
+                .datagramChannelType(Transports.datagramChannelClass())
                 .socketChannelType(Transports.socketChannelClass().asSubclass(SocketChannel.class))
                 .resolveCache(NoopDnsCache.INSTANCE)
                 .cnameCache(NoopDnsCnameCache.INSTANCE)

@@ -59,21 +59,6 @@ class ApplicationsLibrariesTest {
         assertTrue(printed.contains("ready, and OpenSSL is available: true"), printed::toString);
     }
 
-    @Test
-    void aStartWithLettuce7AndNetty41SaysWhichVersionsFit() throws Exception {
-        String withoutNetty = Stream.of(CLASS_PATH.split(File.pathSeparator))
-                .filter(entry -> !new File(entry).getName().startsWith("netty-"))
-                .collect(Collectors.joining(File.pathSeparator));
-        try (LocalRedis redis = LocalRedis.start()) {
-            List<String> printed =
-                    run(Tools.jars("oldest-netty") + File.pathSeparator + withoutNetty, WithRedis.class, redis.uri());
-            String refusal =
-                    ".*Lettuce 7 needs Netty 4\\.2; with Netty 4\\.1 use.*Lettuce 7\\S* cannot run with Netty 4\\.1.*";
-            assertEquals(
-                    1, printed.stream().filter(line -> line.matches(refusal)).count(), printed::toString);
-        }
-    }
-
     /** That native library loads beside newer parts of Netty, and then lacks a function that they call. */
     @Test
     @EnabledOnOs(OS.LINUX)

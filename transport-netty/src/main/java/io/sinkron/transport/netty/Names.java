@@ -116,11 +116,10 @@ final class Names {
     }
 
     /** Queries the name servers. Each query creates a new resolver, so that nothing is cached. */
-    @SuppressWarnings("deprecation") // Netty 4.1.113 has no datagramChannelType
     private List<InetAddress> askServers(String name) {
         try (DnsNameResolver resolver = servers.apply(
                         new DnsNameResolverBuilder(loops.group().next()))
-                .channelType(loops.isEpoll() ? EpollDatagramChannel.class : NioDatagramChannel.class)
+                .datagramChannelType(loops.isEpoll() ? EpollDatagramChannel.class : NioDatagramChannel.class)
                 .hostsFileEntriesResolver((host, types) -> null)
                 .queryTimeoutMillis(PATIENCE_MILLIS)
                 .build()) {

@@ -1,7 +1,6 @@
 package io.sinkron.transport.netty;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import ch.qos.logback.classic.Level;
@@ -51,13 +50,6 @@ class ApplicationsJvmTest {
         assertPrints(WORKS, runCluster("-Djsse.enableSNIExtension=false"));
     }
 
-    @Test
-    void tlsNeedsNoMethodThatOnlyRecentVersionsHave() throws Exception {
-        remove("handler/ssl/SslContextBuilder", "endpointIdentificationAlgorithm");
-        // Netty 4.1 checks no host by default.
-        assertPrints(WORKS, runCluster("-Dio.netty.handler.ssl.defaultEndpointVerificationAlgorithm=NONE"));
-    }
-
     @ParameterizedTest
     @CsvSource({
         "util/internal/PlatformDependent, maxDirectMemory",
@@ -76,14 +68,6 @@ class ApplicationsJvmTest {
     void aConnectionThatMissesAMethodNamesThemToo() throws Exception {
         remove("handler/ssl/SslHandler", "setCloseNotifyFlushTimeoutMillis");
         assertPrints("cannot set up a connection: " + EXPLANATION, runCluster("-Dpatience=5"));
-    }
-
-    @Test
-    void aLookUpNeedsNoMethodThatOnlyRecentVersionsHave() throws Exception {
-        remove(RESOLVER, "datagramChannelType");
-        String printed = run(LookUp.class);
-        assertPrints(LOOKED_UP, printed);
-        assertFalse(printed.contains(EXPLANATION), printed);
     }
 
     @Test

@@ -22,12 +22,9 @@ class DeclaredDependenciesTest {
         assertFalse(dependencies().contains("netty-all"));
     }
 
-    /**
-     * The codecs are {@code netty-codec} in Netty 4.1 and {@code netty-codec-base} in 4.2. The handler brings either. The
-     * classes of epoll and Unix come with the native library, or Maven could take them from different versions.
-     */
+    /** The classes of epoll and Unix come with the native library, or Maven could take them from different versions. */
     @Test
-    void eachRequiredPartOfNettyIsDeclaredExceptForTheCodecsAndTheEpollClasses() throws IOException {
+    void eachRequiredPartOfNettyIsDeclaredExceptForTheEpollClasses() throws IOException {
         Set<String> required =
                 matches("requires io\\.(netty[.\\w]+);", Files.readString(Path.of("src/main/java/module-info.java")))
                         .stream()
@@ -36,6 +33,7 @@ class DeclaredDependenciesTest {
         assertTrue(required.remove("netty-codec"), required::toString);
         assertTrue(required.remove("netty-transport-classes-epoll"), required::toString);
         assertTrue(required.remove("netty-transport-unix-common"), required::toString);
+        required.add("netty-codec-base");
         required.add("netty-transport-native-epoll");
         assertEquals(required, Set.copyOf(matches("<artifactId>(netty-[-\\w]+)<", dependencies())));
     }
