@@ -31,7 +31,7 @@ class LazyCodecs implements Codecs {
             checkMapper();
             Assert.state(
                     ClassUtils.isPresent(MAPPER, beans.getBeanClassLoader()),
-                    "JSON needs Jackson 3: add spring-boot-starter-jackson, or define a Codecs bean");
+                    "JSON needs Jackson 3: add spring-boot-starter-json, or define a Codecs bean");
             return new JacksonCodecs(beans);
         });
     }

@@ -101,7 +101,7 @@ class FewLibrariesTest {
     @Test
     void locksAndListenersWorkAndJsonNamesItsRemedy() throws Exception {
         assertEquals(
-                "hello under mails; JSON needs Jackson 3: add spring-boot-starter-jackson, or define a Codecs bean",
+                "hello under mails; JSON needs Jackson 3: add spring-boot-starter-json, or define a Codecs bean",
                 run(App.class));
     }
 

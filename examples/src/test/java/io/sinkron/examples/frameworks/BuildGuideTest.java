@@ -1,6 +1,6 @@
 package io.sinkron.examples.frameworks;
 
-import static io.sinkron.examples.frameworks.Sample.BOOT_3;
+import static io.sinkron.examples.frameworks.Sample.BOOT;
 import static io.sinkron.examples.frameworks.Sample.PAGE;
 import static io.sinkron.examples.frameworks.Sample.assertPrinted;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -20,9 +20,6 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Builds applications with Gradle, the Shade plugin and Spring AOT, as the manual describes, and runs them. */
 @Tag("long")
@@ -31,6 +28,7 @@ class BuildGuideTest {
     private static final String TUTORIAL = Manual.block("docs/getting-started.md", "mavenLocal");
     private static final String REPOSITORIES = TUTORIAL.substring(0, TUTORIAL.indexOf("dependencies"));
     private static final String STARTER = Manual.block(PAGE, "sinkron-spring-boot-starter");
+    private static final String OLDER_NETTY = "4.2.18.Final";
     private static final String REDIS_AND_WEBFLUX = """
             dependencies {
                 implementation("org.springframework.boot:spring-boot-starter-data-redis")
@@ -45,10 +43,6 @@ class BuildGuideTest {
             }
             """;
 
-    static List<String> bootVersions() {
-        return List.of(BOOT_3, Sample.FIRST_BOOT_4, Sample.NEWEST_BOOT);
-    }
-
     @Test
     void gradleBuildsTheTutorial() throws Exception {
         Sample build = new Sample("gradle")
@@ -59,27 +53,22 @@ class BuildGuideTest {
         assertPrinted("received hello", Sample.run(List.of(), code));
     }
 
-    @ParameterizedTest
-    @MethodSource("bootVersions")
-    void inGradleTheStarterRaisesOnlyNetty(String boot) throws Exception {
-        Set<String> replaced = replacedJars(STARTER + ADAPTERS, boot);
-        replaced.removeIf(jar -> jar.startsWith("netty-"));
+    @Test
+    void inGradleTheStarterRaisesOnlyLettuce() throws Exception {
+        Set<String> replaced = replacedJars(STARTER + ADAPTERS);
+        // The second is a library of Lettuce.
+        replaced.removeIf(jar -> jar.startsWith("lettuce-") || jar.startsWith("redis-authx-"));
         assertEquals(Set.of(), replaced);
     }
 
     @Test
-    void inGradleTheStarterWorksWithAnEarlierSpringBoot() throws Exception {
-        assertPrinted("lettuce-core-6.5", replacedJars(STARTER, "3.5.0").toString());
-    }
-
-    @Test
     void anEnforcedPlatformKeepsItsVersions() throws Exception {
-        assertEquals(Set.of(), replacedJars(Manual.block(PAGE, "enforcedPlatform"), BOOT_3));
+        assertEquals(Set.of(), replacedJars(Manual.block(PAGE, "enforcedPlatform")));
     }
 
     /** Runs an application, and returns the libraries that it has only without Sinkron. */
-    private static Set<String> replacedJars(String dependencies, String boot) throws Exception {
-        String script = dependencies.replaceAll("(?<=spring-boot-dependencies:)[\\d.]+", boot) + REDIS_AND_WEBFLUX;
+    private static Set<String> replacedJars(String dependencies) throws Exception {
+        String script = dependencies.replaceAll("(?<=spring-boot-dependencies:)[\\d.]+", BOOT) + REDIS_AND_WEBFLUX;
         Sample build = new Sample("gradle")
                 .write("before/build.gradle", REPOSITORIES + script.replaceAll(".*io\\.sinkron.*", ""))
                 .write("after/build.gradle", REPOSITORIES + script);
@@ -109,26 +98,22 @@ class BuildGuideTest {
         String starter = "implementation('io.sinkron:sinkron-spring-boot-starter:" + Sample.VERSION + "')\n";
         Sample build = new Sample("gradle");
         addPing(build, "alone", dependencies(starter));
-        addPing(build, "webflux", dependencies(starter + bootStarter("webflux", BOOT_3)));
-        for (String boot : bootVersions()) {
-            addPing(build, boot, dependencies(starter + bootStarter("json", boot) + bootStarter("data-redis", boot)));
-        }
+        addPing(build, "webflux", dependencies(starter + bootStarter("webflux")));
+        addPing(build, "redis", dependencies(starter + bootStarter("data-redis")));
         build.gradle("libraries");
 
-        for (String boot : bootVersions()) {
-            assertPrinted("Redis says PONG", ping(build, boot));
-        }
+        assertPrinted("Redis says PONG", ping(build, "redis"));
         assertPrinted("Redis says PONG", ping(build, "webflux"));
         assertEquals(1, nettyVersions(build, "webflux").size());
         assertEquals(Set.of(Sample.element("pom.xml", "netty.version")), nettyVersions(build, "alone"));
     }
 
-    /** The AWS SDK and Vert.x raise some parts of Netty, whereas WebFlux brings its native library. */
-    @ParameterizedTest
-    @ValueSource(strings = {"io.netty:netty-handler:4.1.142.Final", "io.lettuce:lettuce-core:7.7.0.RELEASE"})
-    void inGradleAnotherLibraryMayRaiseAPartOfNetty(String library) throws Exception {
+    /** Without the starter's metadata, the parts that Sinkron doesn't use would keep their older version. */
+    @Test
+    void inGradleTheStarterRaisesAllPartsOfNetty() throws Exception {
+        String older = "implementation('io.netty:netty-codec-http:" + OLDER_NETTY + "')";
         Sample build = new Sample("gradle");
-        addPing(build, "shop", STARTER + REDIS_AND_WEBFLUX + dependencies("implementation('" + library + "')"));
+        addPing(build, "shop", directly("sinkron-spring-boot-starter") + dependencies(older));
         build.gradle("libraries");
 
         assertPrinted("Redis says PONG", ping(build, "shop"));
@@ -139,15 +124,12 @@ class BuildGuideTest {
     void aGradleBuildThatForcesMixedPartsOfNettyIsToldTheCure() throws Exception {
         String forced = """
                 configurations.all {
-                    resolutionStrategy.force("io.netty:netty-transport-native-epoll:4.1.135.Final")
-                    resolutionStrategy.force("io.netty:netty-transport-classes-epoll:4.1.135.Final")
+                    resolutionStrategy.force("io.netty:netty-transport-native-epoll:%1$s")
+                    resolutionStrategy.force("io.netty:netty-transport-classes-epoll:%1$s")
                 }
-                """;
+                """.formatted(OLDER_NETTY);
         Sample build = new Sample("gradle");
-        addPing(
-                build,
-                "shop",
-                STARTER + forced + dependencies("implementation('io.lettuce:lettuce-core:7.7.0.RELEASE')"));
+        addPing(build, "shop", STARTER + forced);
         build.gradle("libraries");
         assertPrinted("all parts of Netty have the same version", ping(build, "shop"));
     }
@@ -165,7 +147,6 @@ class BuildGuideTest {
 
         jars = jars(build.path("direct/build/libraries")).toString();
         assertPrinted("lettuce-core-" + Sample.element("pom.xml", "lettuce.version"), jars);
-        assertFalse(jars.contains("sinkron-bom"), jars);
     }
 
     @Test
@@ -175,7 +156,6 @@ class BuildGuideTest {
                 + "configurations.all { resolutionStrategy.failOnDynamicVersions() }\n";
         String onlyPoms = """
                 repositories.all { metadataSources { mavenPom(); ignoreGradleMetadataRedirection() } }
-                configurations.all { exclude(module: "sinkron-bom") }
                 """;
         Sample build = new Sample("gradle")
                 .write("metadata/build.gradle", starter)
@@ -192,8 +172,8 @@ class BuildGuideTest {
         return "dependencies {\n" + lines + "\n}\n";
     }
 
-    private static String bootStarter(String name, String version) {
-        return "implementation('org.springframework.boot:spring-boot-starter-" + name + ":" + version + "')\n";
+    private static String bootStarter(String name) {
+        return "implementation('org.springframework.boot:spring-boot-starter-" + name + ":" + BOOT + "')\n";
     }
 
     private static void addPing(Sample build, String project, String dependencies) throws IOException {
@@ -226,7 +206,7 @@ class BuildGuideTest {
         String exclusion = "<exclusions><exclusion><groupId>io.sinkron</groupId>"
                 + "<artifactId>sinkron-redis-store</artifactId></exclusion></exclusions>";
         Sample shop = new Sample("spring-aot")
-                .replace("pom.xml", "BOOT_VERSION", BOOT_3)
+                .replace("pom.xml", "BOOT_VERSION", BOOT)
                 .replace("pom.xml", starter, starter + exclusion)
                 .maven("dependency:copy-dependencies");
         String jars = jars(shop.path("target/dependency")).toString();
@@ -257,11 +237,10 @@ class BuildGuideTest {
         }
     }
 
-    @ParameterizedTest
-    @MethodSource("bootVersions")
-    void anAotBuildThatSawNoClusterRefusesToShareNothing(String boot) throws Exception {
+    @Test
+    void anAotBuildThatSawNoClusterRefusesToShareNothing() throws Exception {
         Sample shop = new Sample("spring-aot")
-                .replace("pom.xml", "BOOT_VERSION", boot)
+                .replace("pom.xml", "BOOT_VERSION", BOOT)
                 .maven("package");
         try (Member member = Member.start()) {
             assertAotRefused(shop, "AOT processing chose another cache provider", member.option());
@@ -270,11 +249,10 @@ class BuildGuideTest {
         assertNoAotWarning(runAot(shop, "-Dsinkron.allow-single-node=true"));
     }
 
-    @ParameterizedTest
-    @MethodSource("bootVersions")
-    void anAotBuildWithTheManualsPropertySharesItsCaches(String boot) throws Exception {
+    @Test
+    void anAotBuildWithTheManualsPropertySharesItsCaches() throws Exception {
         Sample shop = new Sample("spring-aot")
-                .replace("pom.xml", "BOOT_VERSION", boot)
+                .replace("pom.xml", "BOOT_VERSION", BOOT)
                 .write("src/main/resources/application.properties", Manual.block(PAGE, "spring.cache.type"))
                 .maven("package");
         try (Member member = Member.start()) {

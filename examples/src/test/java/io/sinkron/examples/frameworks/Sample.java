@@ -26,9 +26,7 @@ final class Sample {
     static final String PAGE = "docs/frameworks.md";
     static final Duration PATIENCE = Duration.ofMinutes(3);
 
-    static final String BOOT_3 = element("examples/spring-boot/pom.xml", "boot3.version");
-    static final String FIRST_BOOT_4 = "4.0.11";
-    static final String NEWEST_BOOT = element("examples/spring-boot/pom.xml", "boot4.version");
+    static final String BOOT = element("examples/spring-boot/pom.xml", "boot.version");
     static final String VERSION = element("pom.xml", "version");
 
     private static final Duration BUILD_PATIENCE = Duration.ofMinutes(15);

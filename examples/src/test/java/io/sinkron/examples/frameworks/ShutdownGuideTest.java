@@ -30,7 +30,7 @@ class ShutdownGuideTest {
     @Test
     void aHandlerCommitsInMicronaut() throws Exception {
         Sample shop = build(new Sample("micronaut").addFromManual("SinkronFactory"));
-        assertCommits(shop.jar("target/shop-1.jar"), "datasources.default.url");
+        assertCommits(shop.main("shop.Shop", "target/classes", "target/dependency"), "datasources.default.url");
     }
 
     @Test

@@ -7,18 +7,13 @@ import io.sinkron.examples.testkit.Program;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.api.Test;
 
 /** A Spring application without a cluster runs from its build tool, but as a jar only with the manual's properties. */
 @Tag("long")
 @Tag("compatibility")
 class SingleNodeGuideTest {
     private static final String SINGLE = "-Dsinkron.allow-single-node=true";
-
-    static List<String> bootVersions() {
-        return List.of(Sample.BOOT_3, Sample.NEWEST_BOOT);
-    }
 
     /** The build may run in a pod, where the starter would not take a class folder for development. */
     private static Sample shop() throws IOException {
@@ -33,22 +28,26 @@ class SingleNodeGuideTest {
         }
     }
 
-    @ParameterizedTest
-    @MethodSource("bootVersions")
-    void withMaven(String boot) throws Exception {
-        Sample shop = shop().replace("pom.xml", "BOOT_VERSION", boot).maven("package", "spring-boot:run");
+    @Test
+    void withMaven() throws Exception {
+        Sample shop = shop().replace("pom.xml", "BOOT_VERSION", Sample.BOOT).maven("package", "spring-boot:run");
         List<String> jar = shop.jar("target/shop-1.jar");
         assertPrinted("no cluster is configured", refusal(List.of(), jar));
         assertPrinted("would lose their messages", refusal(List.of(SINGLE), jar));
         Sample.run(List.of(SINGLE, "-Dsinkron.data-directory=" + shop.path("data")), jar);
     }
 
-    @ParameterizedTest
-    @MethodSource("bootVersions")
-    void withGradle(String boot) throws Exception {
-        Sample shop = shop().replace("build.gradle", "BOOT_VERSION", boot)
+    @Test
+    void withGradle() throws Exception {
+        Sample shop = shop().replace("build.gradle", "BOOT_VERSION", Sample.BOOT)
                 .replace("build.gradle", "SINKRON_VERSION", Sample.VERSION)
                 .gradle("bootJar", "bootRun");
         assertPrinted("no cluster is configured", refusal(List.of(), shop.jar("build/libs/shop.jar")));
+    }
+
+    @Test
+    void springBoot3IsRefused() throws Exception {
+        Sample shop = shop().replace("pom.xml", "BOOT_VERSION", "3.5.16").maven("package");
+        assertPrinted("needs Spring Boot 4.2 or later", refusal(List.of(SINGLE), shop.jar("target/shop-1.jar")));
     }
 }

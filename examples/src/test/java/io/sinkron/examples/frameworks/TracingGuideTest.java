@@ -18,8 +18,6 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs the manual's setups under OpenTelemetry's agent, which exports only to its log and to this test. */
 @Tag("long")
@@ -32,17 +30,11 @@ class TracingGuideTest {
 
     private record Span(String name, String trace, String details) {}
 
-    static List<String> bootVersions() {
-        return List.of(Sample.BOOT_3, Sample.NEWEST_BOOT);
-    }
-
-    @ParameterizedTest
-    @MethodSource("bootVersions")
-    void aListenerContinuesTheSendersTrace(String boot) throws Exception {
-        String dependencies = Manual.block(PAGE, "micrometer-tracing-bridge-otel")
-                + (boot.equals(Sample.BOOT_3) ? "" : Manual.block(PAGE, "micrometer-tracing-opentelemetry"));
+    @Test
+    void aListenerContinuesTheSendersTrace() throws Exception {
+        String dependencies = Manual.block(PAGE, "micrometer-tracing-bridge-otel");
         Sample shop = new Sample("spring-tracing")
-                .replace("pom.xml", "BOOT_VERSION", boot)
+                .replace("pom.xml", "BOOT_VERSION", Sample.BOOT)
                 .replace("pom.xml", "<!-- DEPENDENCIES -->", dependencies)
                 .addFromManual("AgentTracing")
                 .maven("package", AGENT);
