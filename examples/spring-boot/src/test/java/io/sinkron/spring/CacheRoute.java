@@ -152,6 +152,48 @@ enum CacheRoute {
 
         @CacheEvict(cacheNames = "prices", allEntries = true)
         public void clear() {}
+
+        @CachePut(cacheNames = "prices", key = "#p0")
+        public Long save(String key, Long value, Runnable work) {
+            work.run();
+            return value;
+        }
+
+        @CachePut(cacheNames = "prices", key = "#p0")
+        public Long refresh(String key, Supplier<Long> source) {
+            return source.get();
+        }
+
+        @CachePut(cacheNames = "prices", key = "#p0")
+        public CompletableFuture<Long> refreshLater(String key, Supplier<CompletableFuture<Long>> source) {
+            return source.get();
+        }
+
+        @CacheEvict(cacheNames = "prices", key = "#p0")
+        public void change(String key, Runnable work) {
+            work.run();
+        }
+
+        @CacheEvict(cacheNames = "prices", allEntries = true)
+        public void changeAll(Runnable work) {
+            work.run();
+        }
+
+        @Cacheable(cacheNames = "kept", key = "#p0")
+        public Long kept(String key, Supplier<Long> source) {
+            return source.get();
+        }
+
+        @CachePut(cacheNames = "kept", key = "#p0")
+        public Long keep(String key, Long value, Runnable work) {
+            work.run();
+            return value;
+        }
+
+        @CacheEvict(cacheNames = "kept", key = "#p0")
+        public void forget(String key, Runnable work) {
+            work.run();
+        }
     }
 
     static class Standard extends Shop {
@@ -204,6 +246,50 @@ enum CacheRoute {
         @Override
         @CacheRemoveAll(cacheName = "prices")
         public void clear() {}
+
+        @Override
+        @javax.cache.annotation.CachePut(cacheName = "prices")
+        public Long save(@CacheKey String key, @CacheValue Long value, Runnable work) {
+            work.run();
+            return value;
+        }
+
+        @Override
+        @CacheResult(cacheName = "prices", skipGet = true)
+        public Long refresh(@CacheKey String key, Supplier<Long> source) {
+            return source.get();
+        }
+
+        @Override
+        @CacheRemove(cacheName = "prices")
+        public void change(@CacheKey String key, Runnable work) {
+            work.run();
+        }
+
+        @Override
+        @CacheRemoveAll(cacheName = "prices")
+        public void changeAll(Runnable work) {
+            work.run();
+        }
+
+        @Override
+        @CacheResult(cacheName = "kept")
+        public Long kept(@CacheKey String key, Supplier<Long> source) {
+            return source.get();
+        }
+
+        @Override
+        @javax.cache.annotation.CachePut(cacheName = "kept")
+        public Long keep(@CacheKey String key, @CacheValue Long value, Runnable work) {
+            work.run();
+            return value;
+        }
+
+        @Override
+        @CacheRemove(cacheName = "kept")
+        public void forget(@CacheKey String key, Runnable work) {
+            work.run();
+        }
     }
 
     @EnableCaching
