@@ -110,6 +110,15 @@ class CacheRoutesTest {
                 at.here().price("k", () -> oldAfter(() -> at.there().save("k", 2L)));
                 assertEquals(2, at.there().price("k", hit()));
             }),
+            promise("a put that overlaps another change evicts its key", at -> {
+                for (Consumer<Shop> change :
+                        List.<Consumer<Shop>>of(shop -> shop.evict("k"), Shop::clear, shop -> shop.save("k", 2L))) {
+                    at.here().refresh("k", () -> oldAfter(() -> change.accept(at.there())));
+                    assertNull(at.cache("prices").get("k"));
+                    at.here().save("k", 1L, () -> oldAfter(() -> change.accept(at.there())));
+                    assertNull(at.cache("prices").get("k"));
+                }
+            }),
             ofSpring("the same holds for futures, Monos and synchronized loads", at -> {
                 Runnable eviction = () -> at.there().evict("k");
                 at.here()

@@ -106,7 +106,7 @@ class CacheShortcutsTest {
             assertCalls("reserve, putAsync", () -> rates.put("EUR", "changed"));
             assertCalls("reserve, removeAsync", () -> rates.evict("EUR"));
             assertCalls(
-                    "removeAsync, putAsync, reserve, putAsync",
+                    "removeAsync, getOrMarkAsync, reserve, putAsync",
                     () -> TwoInstances.transaction(apps.second())
                             .executeWithoutResult(status -> rates.put("GBP", "1")));
 

@@ -137,13 +137,12 @@ class CacheTransactionsTest {
     }
 
     @Test
-    void aDirectPutOutlivesAnotherPutButNotAnEviction() {
+    void aDirectPutGivesWayToAnotherPutAndToAnEviction() {
         apps.inTransaction(() -> {
             apps.here("rates").put(id, "mine");
             elsewhere(() -> apps.there("rates").put(id, "theirs"));
         });
-        assertEquals("mine", apps.there("rates").get(id, String.class));
-        assertEquals("loaded", first.rate(id, () -> "loaded"), "the order of the two commits is unknown");
+        assertNull(apps.there("rates").get(id), "the order of the two commits is unknown");
 
         apps.inTransaction(() -> {
             apps.here("rates").put(id, "from an old snapshot");

@@ -30,7 +30,7 @@ class EvictionOrderTest {
             cache.put("EUR", "old");
             CompletableFuture<Void> isRecording = new CompletableFuture<>();
             CompletableFuture<Void> mayEnd = new CompletableFuture<>();
-            Object log = ReflectionTestUtils.getField(manager, "evictions");
+            Object log = ReflectionTestUtils.getField(ReflectionTestUtils.getField(manager, "evictions"), "first");
             ProxyFactory records = new ProxyFactory(ReflectionTestUtils.getField(log, "records"));
             records.addAdvice((MethodInterceptor) call -> {
                 Object result = call.proceed();

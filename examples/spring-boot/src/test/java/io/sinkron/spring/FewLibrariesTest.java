@@ -2,7 +2,6 @@ package io.sinkron.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
@@ -25,9 +24,11 @@ import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.interceptor.CacheResolver;
+import org.springframework.cache.interceptor.SimpleKey;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 
@@ -92,9 +93,17 @@ class FewLibrariesTest {
         @Override
         public String call() {
             try (var app = new AnnotationConfigApplicationContext(SkippedReads.class)) {
-                return assertThrows(IllegalStateException.class, app.getBean(SkippedReads.class)::text)
-                        .getMessage();
+                app.getBean(SkippedReads.class).text();
+                Cache texts = app.getBean(CacheManager.class).getCache("texts");
+                String loaded = (String) texts.get(SimpleKey.EMPTY).get();
+                app.getBean(SkippedReads.class).put("rice");
+                return loaded + ", " + texts.get(SimpleKey.EMPTY).get();
             }
+        }
+
+        @CachePut(cacheNames = "texts", key = "T(org.springframework.cache.interceptor.SimpleKey).EMPTY")
+        public String put(String text) {
+            return text;
         }
     }
 
@@ -106,9 +115,8 @@ class FewLibrariesTest {
     }
 
     @Test
-    void aLoadWithoutAReadNamesItsRemedy() throws Exception {
-        String refusal = (String) run(SkippedReads.class);
-        assertTrue(refusal.contains("'texts'") && refusal.contains("add spring-tx"), refusal);
+    void aLoadWithoutAReadAndAPutAreStored() throws Exception {
+        assertEquals("tea, rice", run(SkippedReads.class));
     }
 
     private static Object run(Class<? extends Callable<String>> app) throws Exception {

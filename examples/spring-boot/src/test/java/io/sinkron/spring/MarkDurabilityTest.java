@@ -18,7 +18,7 @@ import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.test.util.ReflectionTestUtils;
 
-/** Only the mark of a load is written without a backup. {@code LostMarkTest} shows why it needs none. */
+/** A mark is written without a backup, and only for an absent key. {@code LostMarkTest} shows why it needs none. */
 class MarkDurabilityTest {
     private final List<String> writes = new CopyOnWriteArrayList<>();
 
@@ -50,7 +50,7 @@ class MarkDurabilityTest {
     }
 
     @Test
-    void theMarkOfALoadHasNoBackupAndThatOfACommittedPutHasOne() {
+    void aMarkHasNoBackupAndNeverReplacesAValue() {
         try (TestCluster cluster = TestCluster.start(1);
                 var app = Apps.start(cluster.node("n1"), TwoInstances.Database.class, Rates.class)) {
             recordWrites(app.getBean(CacheManager.class).getCache("rates"));
@@ -59,8 +59,8 @@ class MarkDurabilityTest {
             assertEquals(List.of("mark WRITE_BACK", "value BACKED_UP"), writes);
 
             writes.clear();
-            TwoInstances.transaction(app).executeWithoutResult(status -> rates.put("EUR"));
-            assertEquals(List.of("mark BACKED_UP", "value BACKED_UP"), writes);
+            rates.put("EUR");
+            assertEquals(List.of("value BACKED_UP"), writes);
         }
     }
 }

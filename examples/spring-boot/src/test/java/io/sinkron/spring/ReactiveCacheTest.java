@@ -369,11 +369,13 @@ class ReactiveCacheTest {
     @Test
     void eachSubscriptionBelongsToItsOwnTransaction() {
         Mono<String> put = here.put("tea", "new");
-        rollBack(put);
         commit(put);
         assertEquals("new", cached("tea"));
         rollBack(put);
         assertNull(cached("tea"));
+        there.get("tea", "old").block(PATIENCE);
+        commit(put);
+        assertNull(cached("tea"), "the value is older than the rollback's eviction");
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.sinkron.spring;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import io.sinkron.cache.PutOptions;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -14,7 +15,7 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.cache.CacheManager;
 import org.springframework.test.util.ReflectionTestUtils;
 
-/** The record that a transaction writes when it clears a cache. Only a direct put can be shared with other clears. */
+/** The record that a transaction writes when it clears a cache. Only an unconditional one can be shared with other clears. */
 class TransactionClearTest {
     private static final List<String> WRITES = new CopyOnWriteArrayList<>();
     private static TwoInstances apps;
@@ -23,13 +24,16 @@ class TransactionClearTest {
     static void start() {
         apps = TwoInstances.start(CacheShortcutsTest.Rates.class);
         apps.there("rates");
-        Object log = ReflectionTestUtils.getField(apps.second().getBean(CacheManager.class), "evictions");
+        Object log = ReflectionTestUtils.getField(
+                ReflectionTestUtils.getField(apps.second().getBean(CacheManager.class), "evictions"), "first");
         Object real = ReflectionTestUtils.getField(log, "records");
         ProxyFactory records = new ProxyFactory();
         records.setTargetClass(CacheShortcutsTest.Observed.class);
         records.addAdvice((MethodInterceptor) call -> {
             if (call.getMethod().getName().startsWith("put")) {
-                WRITES.add(call.getMethod().getName());
+                boolean isConditional =
+                        ((PutOptions) call.getArguments()[2]).ifVersion().isPresent();
+                WRITES.add(call.getMethod().getName() + (isConditional ? " if unchanged" : ""));
             }
             return AopUtils.invokeJoinpointUsingReflection(real, call.getMethod(), call.getArguments());
         });
@@ -70,7 +74,7 @@ class TransactionClearTest {
             apps.there("rates").put("GBP", "after the clear");
         });
 
-        assertEquals("putAsync", records.get(0));
+        assertEquals("putDirectly if unchanged", records.get(0));
         assertEquals("after the clear", apps.here("rates").get("GBP", String.class));
     }
 

@@ -1,5 +1,6 @@
 package io.sinkron.spring.cache;
 
+import io.sinkron.spring.support.Origin;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -15,12 +16,14 @@ import org.springframework.cache.support.AbstractValueAdaptingCache;
  * One cache operation in one call of an annotated method.
  *
  * @param isLoad whether the operation reads a key, and puts the method's result after a miss
+ * @param origin the call's origin, if the operation puts a value or precedes a put, or is an asynchronous load
  * @param async null unless the method is asynchronous
  */
 @NullMarked
 record CacheOperationCall(
         CacheOperationInvocationContext<?> context,
         boolean isLoad,
+        @Nullable Origin origin,
         @Nullable Async async) {
 
     /**

@@ -114,20 +114,24 @@ final class CacheOutage {
             // Deferred, because the node's threads need this monitor and must not wait for the logging backend.
             LOG.deferred()
                     .warn(
-                            "Cache '{}' can't reach the cluster, or is overloaded; its methods run without the cache meanwhile",
+                            "Cache '{}' can't reach the cluster, or is overloaded; its methods run without the cache"
+                                    + " meanwhile, unless it has keep-loaded",
                             cache);
         }
     }
 
     /** Remembers a key whose eviction may have failed, so that the recovery repeats it. Null means all keys. */
     synchronized void missed(@Nullable String key) {
-        if (!missed.contains(null)) {
-            missed.add(key);
-        }
-        if (key == null || missed.size() > MAX_MISSED_KEYS) {
+        missedOnly(key);
+        if (missed.contains(null) || missed.size() > MAX_MISSED_KEYS) {
             missed.clear();
             missed.add(null);
         }
+    }
+
+    /** Remembers a key, and never replaces the keys by a clear. The caller limits their number. */
+    synchronized void missedOnly(@Nullable String key) {
+        missed.add(key);
         failed();
     }
 
@@ -157,7 +161,7 @@ final class CacheOutage {
         return CompletableFuture.allOf(keys.stream()
                 .map(key -> eviction.apply(key).whenComplete((done, failure) -> {
                     if (failure != null) {
-                        missed(key);
+                        missedOnly(key);
                     }
                 }))
                 .toArray(CompletableFuture[]::new));
@@ -180,7 +184,7 @@ final class CacheOutage {
             LOG.deferred()
                     .warn(
                             "The node has stopped before cache '{}' could evict {}. Other instances may serve old values;"
-                                    + " clear the cache",
+                                    + " evict them, or clear the cache",
                             cache,
                             missed.contains(null) ? "all its keys" : missed.size() + " keys");
         }

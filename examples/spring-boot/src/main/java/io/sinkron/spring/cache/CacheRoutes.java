@@ -1,5 +1,6 @@
 package io.sinkron.spring.cache;
 
+import io.sinkron.spring.support.Origin;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.aop.framework.AopInfrastructureBean;
@@ -56,12 +57,13 @@ public final class CacheRoutes
     }
 
     /**
-     * Connects the interceptor of JCache's annotations. An operation gets its resolver when its bean gets a proxy, so
+     * Connects the interceptor of JCache's annotations, and JPA's factories. An operation gets its resolver when its bean gets a proxy, so
      * this post-processor must be in place before any other one can need such a bean.
      */
-    public record JCache(BeanFactory beans) implements BeanPostProcessor, PriorityOrdered {
+    public record Hooks(BeanFactory beans) implements BeanPostProcessor, PriorityOrdered {
         @Override
         public Object postProcessBeforeInitialization(Object bean, String name) {
+            Origin.watch(bean);
             return bean.getClass().getName().equals(ContextSupport.JCACHE_SOURCE)
                     ? ContextSupport.JCacheSource.replace(bean, beans)
                     : bean;

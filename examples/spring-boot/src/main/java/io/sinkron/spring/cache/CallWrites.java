@@ -2,11 +2,9 @@ package io.sinkron.spring.cache;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.sinkron.spring.cache.EvictionLog.OwnClear;
-import io.sinkron.spring.cache.EvictionLog.Since;
 import io.sinkron.spring.reactive.ReactiveTransaction;
+import io.sinkron.spring.support.Origin;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -21,30 +19,39 @@ import org.jspecify.annotations.Nullable;
  */
 @NullMarked
 record CallWrites(CacheStore store, @Nullable AsyncCacheCall call) {
-    CompletableFuture<Boolean> put(CacheKey key, ValueType type, @Nullable Object value, boolean isDirect) {
-        Supplier<Encoded> encoder = () -> store.values().encode(type, value, isDirect);
+    /** @param origin null if nothing but a transaction can order the put */
+    CompletableFuture<Boolean> put(
+            CacheKey key, ValueType type, @Nullable Object value, @Nullable Origin origin, boolean isDirect) {
+        Supplier<Encoded> encoder = () -> store.encodePut(type, value, isDirect);
+        long nanos = origin == null ? System.nanoTime() : origin.nanos();
         PendingWrites pending = PendingWrites.of(store);
         if (pending != null) {
-            if (isDirect) {
-                // Refuse the value now, because a refusal after the commit wouldn't reach the caller.
+            if (isDirect || store instanceof KeptStore) {
+                // Refuse the value before the commit.
                 var _ = encoder.get();
             }
-            pending.put(key, value, encoder, isDirect);
+            pending.put(new PendingWrites.Put(key, value, encoder, nanos, isDirect));
             return store.evictEarly(key.text());
         }
         Encoded encoded = encoder.get();
         List<ReactiveTransaction> transactions = reactiveTransactions();
         if (transactions.isEmpty()) {
-            return store.put(key, encoded, isDirect);
+            return origin == null ? store.put(key, encoded, isDirect) : store.put(key, encoded, origin);
         }
         // If several transactions have subscribed, it is unknown which one has produced the value.
-        return transactions.size() > 1
-                ? evict(key.text())
-                : evictUntilEnd(key.text(), transactions, writes -> writes.put(key, value, () -> encoded, isDirect));
+        PendingWrites.Put put = new PendingWrites.Put(key, value, () -> encoded, nanos, isDirect);
+        return transactions.size() > 1 && !(store instanceof KeptStore)
+                ? evict(key.text(), Origin.NOBODY)
+                : evictUntilEnd(key.text(), transactions, writes -> writes.put(put));
     }
 
-    /** Stores a loaded value, unless it may be outdated or contain changes that are not committed. */
-    CompletableFuture<Boolean> fill(CacheStore.Miss miss, ValueType type, @Nullable Object value) {
+    /**
+     * Stores a loaded value, unless it may be outdated or contain changes that are not committed.
+     *
+     * @param origin null unless the value may be older than the miss
+     */
+    CompletableFuture<Boolean> fill(
+            CacheStore.Miss miss, ValueType type, @Nullable Object value, @Nullable Origin origin) {
         PendingWrites pending = PendingWrites.of(store);
         if (pending != null) {
             pending.load(miss, type, value);
@@ -55,17 +62,18 @@ record CallWrites(CacheStore store, @Nullable AsyncCacheCall call) {
             return completedFuture(false);
         }
         Encoded encoded = store.values().encode(type, value, false);
-        OptionalLong began =
-                transactions.stream().mapToLong(ReactiveTransaction::beganNanos).min();
-        return began.isEmpty()
+        for (ReactiveTransaction transaction : transactions) {
+            long began = transaction.beganNanos();
+            origin = origin == null ? new Origin(began, Origin.NOBODY) : origin.notAfter(began);
+        }
+        return origin == null
                 ? store.fill(miss, encoded)
-                : store.since(miss.key(), began.getAsLong(), OwnClear.NONE)
-                        .thenCompose(
-                                since -> since == Since.UNCHANGED ? store.fill(miss, encoded) : completedFuture(false));
+                : store.isUnchanged(miss.key(), origin, false)
+                        .thenCompose(isUnchanged -> isUnchanged ? store.fill(miss, encoded) : completedFuture(false));
     }
 
     /** Evicts a key, or all keys for null. */
-    CompletableFuture<Boolean> evict(@Nullable String key) {
+    CompletableFuture<Boolean> evict(@Nullable String key, long owner) {
         PendingWrites pending = PendingWrites.of(store);
         if (pending != null) {
             pending.evict(key);
@@ -73,7 +81,7 @@ record CallWrites(CacheStore store, @Nullable AsyncCacheCall call) {
         }
         List<ReactiveTransaction> transactions = reactiveTransactions();
         return transactions.isEmpty()
-                ? store.evict(key)
+                ? store.evict(key, owner)
                 : evictUntilEnd(key, transactions, writes -> writes.evict(key));
     }
 
@@ -96,8 +104,8 @@ record CallWrites(CacheStore store, @Nullable AsyncCacheCall call) {
     private CompletableFuture<Boolean> evictUntilEnd(
             @Nullable String key, List<ReactiveTransaction> transactions, Consumer<PendingWrites> change) {
         CompletableFuture<Boolean> eviction = store.evictEarly(key);
-        transactions.forEach(transaction ->
-                transaction.note(store, () -> new ReactiveWrites(store), eviction, it -> change.accept(it.pending())));
+        transactions.forEach(transaction -> transaction.note(
+                store, () -> new ReactiveWrites(store, transaction), eviction, it -> change.accept(it.pending())));
         return eviction;
     }
 }

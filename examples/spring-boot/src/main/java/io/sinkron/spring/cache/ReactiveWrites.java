@@ -12,18 +12,18 @@ import org.jspecify.annotations.Nullable;
 record ReactiveWrites(CacheStore store, PendingWrites pending) implements ReactiveTransaction.Participant {
     private static final Log LOG = Log.of(ReactiveWrites.class);
 
-    ReactiveWrites(CacheStore store) {
-        this(store, new PendingWrites(store));
+    ReactiveWrites(CacheStore store, ReactiveTransaction transaction) {
+        this(store, store instanceof KeptStore ? new KeptWrites(store, transaction::fail) : new PendingWrites(store));
     }
 
     @Override
-    public void dropValues() {
-        pending.dropValues();
+    public void dropValues(long sinceNanos) {
+        pending.dropValues(sinceNanos);
     }
 
     @Override
     public CompletableFuture<?> prepare(long beganNanos) {
-        return pending.prepareAsync(beganNanos).handle((done, failure) -> report(failure));
+        return pending.prepareAsync(beganNanos, false).handle((done, failure) -> report(failure));
     }
 
     @Override
@@ -32,8 +32,8 @@ record ReactiveWrites(CacheStore store, PendingWrites pending) implements Reacti
     }
 
     /**
-     * Logs a failure. It isn't passed on, because the caller might then repeat work that is already committed. The store
-     * itself repeats the evictions that have failed because of an outage.
+     * Logs a failure. Only {@link KeptWrites} pass it on, because the caller might then repeat work that is already
+     * committed. The store itself repeats the evictions that have failed because of an outage.
      */
     private boolean report(@Nullable Throwable failure) {
         if (failure != null) {

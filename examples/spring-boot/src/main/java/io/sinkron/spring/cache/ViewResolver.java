@@ -3,6 +3,7 @@ package io.sinkron.spring.cache;
 import static org.springframework.beans.factory.annotation.BeanFactoryAnnotationUtils.qualifiedBeanOfType;
 
 import io.sinkron.spring.reactive.ReactiveTransactions;
+import io.sinkron.spring.support.Origin;
 import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -13,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
@@ -183,13 +185,37 @@ final class ViewResolver implements CacheResolver, CacheOperationSource {
                 ? usual.resolveCaches(context)
                 : original.resolver().obtain().resolveCaches(new Declared(original.operation(), context));
         AsyncCacheCall later = AsyncCacheCall.current(context.getMethod());
+        if (later == null && context.getOperation() instanceof CachePutOperation put) {
+            for (Cache cache : caches) {
+                if (cache instanceof SinkronCache own) {
+                    own.readRecords(put, context);
+                }
+            }
+        }
         return new CacheOperationCall(
                         context,
                         context.getOperation() instanceof CacheableOperation,
+                        origin(context, later),
                         later == null
                                 ? null
                                 : new CacheOperationCall.Async(
                                         later, aspect.getErrorHandler(), hasReactiveTransactions))
                 .views(caches, isTyped && original == null);
+    }
+
+    /** Spring resolves the caches before it calls the method. A blocking load finds its origin only after a miss. */
+    private @Nullable Origin origin(CacheOperationInvocationContext<?> context, @Nullable AsyncCacheCall later) {
+        if (context.getOperation() instanceof CacheableOperation) {
+            return later == null ? null : Origin.ofScope(Origin.NOBODY);
+        } else if (context.getOperation() instanceof CacheEvictOperation eviction
+                && !(eviction.isBeforeInvocation() && puts(context))) {
+            return null;
+        }
+        return Origin.ofCall(later == null ? Thread.currentThread().threadId() : later.owner);
+    }
+
+    private boolean puts(CacheOperationInvocationContext<?> call) {
+        var all = source.getCacheOperations(call.getMethod(), AopProxyUtils.ultimateTargetClass(call.getTarget()));
+        return all != null && all.stream().anyMatch(CachePutOperation.class::isInstance);
     }
 }

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -28,6 +29,7 @@ public final class ReactiveTransaction {
 
     private final boolean isReadOnly;
     private final long beganNanos;
+    private final AtomicReference<@Nullable RuntimeException> failure;
     private final Scope scope = Scope.of(Scope.newId());
     private final Map<HeldLock, Hold> kept = new LinkedHashMap<>();
     private final Map<Object, Participant> participants = new LinkedHashMap<>();
@@ -44,8 +46,8 @@ public final class ReactiveTransaction {
 
     /** Tracks and corrects the transaction's writes to one cache. The futures that its methods return never fail. */
     public interface Participant {
-        /** Drops the values that were put so far, because some of the transaction's work is undone. */
-        void dropValues();
+        /** Drops at least the values that were put since a time, because that work is undone. */
+        void dropValues(long sinceNanos);
 
         /**
          * Finds out which keys others have changed since the transaction began. All participants do this before any of
@@ -57,9 +59,10 @@ public final class ReactiveTransaction {
         CompletableFuture<?> end();
     }
 
-    ReactiveTransaction(boolean isReadOnly, long beganNanos) {
+    ReactiveTransaction(boolean isReadOnly, long beganNanos, AtomicReference<@Nullable RuntimeException> failure) {
         this.isReadOnly = isReadOnly;
         this.beganNanos = beganNanos;
+        this.failure = failure;
     }
 
     public boolean isReadOnly() {
@@ -107,7 +110,7 @@ public final class ReactiveTransaction {
             P late = first.get();
             change.accept(late);
             if (isRolledBack) {
-                late.dropValues();
+                late.dropValues(beganNanos);
             }
             var _ = correct(write, List.of(late));
         }
@@ -117,8 +120,13 @@ public final class ReactiveTransaction {
         return hasEnded;
     }
 
-    synchronized void dropValues() {
-        participants.values().forEach(Participant::dropValues);
+    synchronized void dropValues(long sinceNanos) {
+        participants.values().forEach(cache -> cache.dropValues(sinceNanos));
+    }
+
+    /** Makes the commit fail with this exception after the transaction's end, if its manager is a bean. */
+    public void fail(RuntimeException failed) {
+        failure.set(failed);
     }
 
     /**
@@ -153,7 +161,7 @@ public final class ReactiveTransaction {
         hasEnded = true;
         isRolledBack = !hasCommitted;
         if (isRolledBack) {
-            dropValues();
+            dropValues(beganNanos);
         }
         List<Participant> caches = List.copyOf(participants.values());
         List<Hold> locks = List.copyOf(kept.values());

@@ -13,6 +13,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.WeakHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,9 @@ final class TransactionProgress {
     /** When the transaction began. For a savepoint, that is the start of the transaction that it belongs to. */
     private final long beganNanos;
 
+    /** What the commit must throw once the transaction has ended. A savepoint shares it with its transaction. */
+    final AtomicReference<@Nullable RuntimeException> failure;
+
     private volatile @Nullable ReactiveTransaction followed;
     private volatile boolean isCommitting;
     private volatile boolean isRollingBack;
@@ -72,6 +76,7 @@ final class TransactionProgress {
                 .orElse(null);
         this.outermost = outer != null ? outer.outermost : suspended == null ? number : UNKNOWN;
         this.beganNanos = outer != null && suspended == null ? outer.beganNanos : System.nanoTime();
+        this.failure = outer != null && suspended == null ? outer.failure : new AtomicReference<>();
     }
 
     long beganNanos() {
@@ -185,7 +190,12 @@ final class TransactionProgress {
 
         @Override
         public void afterCommit(TransactionExecution status, @Nullable Throwable failure) {
+            TransactionProgress progress = ALL.get(status);
             afterRollback(status, failure);
+            // Spring passes on no failure of a synchronization's work after the commit.
+            if (progress != null && progress.failure.get() instanceof RuntimeException failed) {
+                throw failed;
+            }
         }
 
         @Override

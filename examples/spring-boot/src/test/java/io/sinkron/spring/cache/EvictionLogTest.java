@@ -1,11 +1,12 @@
 package io.sinkron.spring.cache;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
-import io.sinkron.spring.cache.EvictionLog.OwnClear;
-import io.sinkron.spring.cache.EvictionLog.Since;
+import io.sinkron.Codec;
+import io.sinkron.Sinkron;
+import io.sinkron.spring.support.Origin;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.time.Duration;
 import java.util.List;
@@ -24,16 +25,35 @@ class EvictionLogTest {
             EvictionLog writer = new EvictionLog(cluster.node("n4"));
             List<String> keys = IntStream.range(0, 40).mapToObj(i -> "k" + i).toList();
             long began = System.nanoTime();
-            keys.forEach(key -> writer.recordEviction("prices", key, PATIENT).join());
+            keys.forEach(key ->
+                    writer.record("prices", key, false, Origin.NOBODY, PATIENT).join());
             cluster.isolate("n4");
             cluster.isolate("n5");
 
-            keys.forEach(key -> assertNotEquals(Since.UNCHANGED, since(reader, key, began), key));
-            assertEquals(Since.UNCHANGED, since(reader, "other", System.nanoTime()));
+            keys.forEach(key -> assertFalse(isUnchanged(reader, key, began), key));
+            assertTrue(isUnchanged(reader, "other", System.nanoTime()));
         }
     }
 
-    private static Since since(EvictionLog log, String key, long beganNanos) {
-        return log.since("prices", key, beganNanos, OwnClear.NONE, PATIENT).join();
+    /** The first table forgets a change after ten minutes. */
+    @Test
+    void aPutAfterALongCallGivesWayOnlyToAChangeOfItsKey() {
+        try (Sinkron node = Sinkron.inMemory()) {
+            EvictionLog log = new EvictionLog(node);
+            Origin anHourAgo =
+                    new Origin(System.nanoTime() - Duration.ofHours(1).toNanos(), Origin.newOwner());
+            log.record("prices", "changed", true, Origin.NOBODY, PATIENT).join();
+            node.cache("sinkron.spring.evictions", Codec.utf8(), Codec.utf8()).invalidateAll();
+
+            assertTrue(
+                    log.isUnchanged("prices", "other", anHourAgo, true, PATIENT).join());
+            assertFalse(log.isUnchanged("prices", "changed", anHourAgo, true, PATIENT)
+                    .join());
+        }
+    }
+
+    private static boolean isUnchanged(EvictionLog log, String key, long beganNanos) {
+        return log.isUnchanged("prices", key, new Origin(beganNanos, Origin.NOBODY), false, PATIENT)
+                .join();
     }
 }

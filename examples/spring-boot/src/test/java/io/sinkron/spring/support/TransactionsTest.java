@@ -34,7 +34,7 @@ class TransactionsTest {
         transaction.afterCacheWrites(() -> steps.add("wake"));
         transaction.participant(this, () -> new Transaction.Participant() {
             @Override
-            public void dropValues() {}
+            public void dropValues(long sinceNanos) {}
 
             @Override
             public void prepare(long beganNanos) {}
