@@ -79,6 +79,7 @@ final class Calls {
         all.put("remove, all have copies", (a, b, c) -> each(a, stored(b, c, a), cache(a)::remove));
         all.put("`@Cacheable` miss", (a, b, c) -> each(a, newShopKeys(1), shop(a)::price));
         all.put("`@CacheEvict`, all have copies", (a, b, c) -> each(a, cachedInShops(b, c, a), shop(a)::change));
+        all.put("`@CachePut`, all have copies", (a, b, c) -> each(a, cachedInShops(b, c, a), shop(a)::save));
         return all;
     }
 

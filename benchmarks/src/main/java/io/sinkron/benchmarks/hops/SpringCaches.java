@@ -14,6 +14,7 @@ import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.cache.annotation.AnnotationCacheOperationSource;
 import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.interceptor.CacheInterceptor;
 import tools.jackson.databind.json.JsonMapper;
@@ -34,6 +35,12 @@ final class SpringCaches {
         /** Returns a cached value. */
         @Cacheable(NAME)
         public String price(String id) {
+            return id;
+        }
+
+        /** Replaces a value. */
+        @CachePut(NAME)
+        public String save(String id) {
             return id;
         }
 
