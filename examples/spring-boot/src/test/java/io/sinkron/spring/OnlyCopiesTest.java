@@ -165,8 +165,8 @@ class OnlyCopiesTest {
     void theMarkOfALoadReplacesNoPut() {
         Object store = ReflectionTestUtils.getField(here, "store");
         ProxyFactory entries = new ProxyFactory(here.getNativeCache());
-        entries.addAdvice((MethodBeforeAdvice) (method, _, _) -> {
-            if (method.getName().equals("putAsync")) {
+        entries.addAdvice((MethodBeforeAdvice) (method, arguments, _) -> {
+            if (method.getName().equals("putAsync") && arguments[1].equals(Bytes.EMPTY)) {
                 Apps.inThread(() -> client().put(key, "revoked")).join();
             }
         });

@@ -1,5 +1,6 @@
 package io.sinkron.spring;
 
+import org.junit.jupiter.params.provider.ValueSource;
 import static io.sinkron.spring.TwoInstances.hit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -317,6 +318,21 @@ class UnusualRoutesTest {
             });
             assertNull(cache(app, "prices").get("undone"));
             assertEquals(1, cache(app, "prices").get("kept", Long.class));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aChangeThatADecoratorHoldsBackOvertakesNoLaterOne(boolean isKept) {
+        try (var app = CacheRoute.PROXY_UNDER_DECORATOR.start(node, namespace, "sinkron.caches.prices.keep-loaded=" + isKept)) {
+            new TransactionTemplate(new FakeTransactions()).executeWithoutResult(_ -> {
+                app.getBean(Shop.class).save("evicted", 1L);
+                app.getBean(Shop.class).evict("put");
+                cache(app, "prices").evict("evicted");
+                cache(app, "prices").put("put", 2L);
+            });
+            assertNull(cache(app, "prices").get("evicted"));
+            assertEquals(isKept ? Long.valueOf(2) : null, cache(app, "prices").get("put", Long.class));
         }
     }
 

@@ -27,20 +27,25 @@ final class KeptWrites extends PendingWrites {
     }
 
     @Override
-    synchronized void change(@Nullable String key, Optional<Put> put) {
+    synchronized void add(@Nullable String key, Optional<Put> put, @Nullable Long heldNanos) {
         Assert.state(
                 history.size() < maxChanges,
                 () -> "A transaction can make at most " + maxChanges + " changes to cache '" + store.name()
                         + "'; split it, or raise the cache's max-entries");
-        history.add(new Step(System.nanoTime(), key, put));
-        super.change(key, put);
+        Step step = new Step(heldNanos != null ? heldNanos : System.nanoTime(), key, put);
+        int at = history.size();
+        while (at > 0 && history.get(at - 1).nanos - step.nanos > 0) {
+            at--;
+        }
+        history.add(at, step);
+        history.subList(at, history.size()).forEach(later -> change(later.key, later.put));
     }
 
     @Override
     public synchronized void dropValues(long sinceNanos) {
         history.removeIf(step -> step.nanos - sinceNanos >= 0);
         reset();
-        history.forEach(step -> super.change(step.key, step.put));
+        history.forEach(step -> change(step.key, step.put));
     }
 
     @Override
