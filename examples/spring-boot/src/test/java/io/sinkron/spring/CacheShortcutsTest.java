@@ -103,7 +103,7 @@ class CacheShortcutsTest {
                     () -> rates.rateLater("USD").join());
             assertCalls("getOrMark, putDirectly", () -> rates.unserializable("CHF"));
             assertCalls("", () -> apps.there("rates").get("JPY"));
-            assertCalls("reserve, putAsync", () -> rates.put("EUR", "changed"));
+            assertCalls("getOrMarkAsync, reserve, putAsync", () -> rates.put("EUR", "changed"));
             assertCalls("reserve, removeAsync", () -> rates.evict("EUR"));
             assertCalls(
                     "removeAsync, getOrMarkAsync, reserve, putAsync",
