@@ -337,6 +337,13 @@ class CacheRoutesTest {
     void eachRouteKeepsEachPromise(CacheRoute route, Promise promise) {
         Pair pair = PAIRS.get(route);
         pair.cache("prices").invalidate();
+        // Let both instances read the records of the earlier changes. One that heard of them only after a call had
+        // begun would take them for that call's rivals.
+        for (var app : List.of(pair.first(), pair.second())) {
+            new TransactionTemplate(app.getBean(FakeTransactions.class))
+                    .executeWithoutResult(_ -> app.getBean(Shop.class).price("k", () -> 0L));
+            ((CoherentCache<?, ?>) pair.cache("prices").getNativeCache()).invalidateAll();
+        }
         promise.check().accept(pair);
     }
 

@@ -1,6 +1,5 @@
 package io.sinkron.spring;
 
-import org.junit.jupiter.params.provider.ValueSource;
 import static io.sinkron.spring.TwoInstances.hit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -29,6 +28,7 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.cache.Cache;
@@ -324,7 +324,8 @@ class UnusualRoutesTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aChangeThatADecoratorHoldsBackOvertakesNoLaterOne(boolean isKept) {
-        try (var app = CacheRoute.PROXY_UNDER_DECORATOR.start(node, namespace, "sinkron.caches.prices.keep-loaded=" + isKept)) {
+        try (var app = CacheRoute.PROXY_UNDER_DECORATOR.start(
+                node, namespace, "sinkron.caches.prices.keep-loaded=" + isKept)) {
             new TransactionTemplate(new FakeTransactions()).executeWithoutResult(_ -> {
                 app.getBean(Shop.class).save("evicted", 1L);
                 app.getBean(Shop.class).evict("put");

@@ -70,11 +70,7 @@ final class KeptStore extends CacheStore {
     @Override
     CompletableFuture<Boolean> evict(@Nullable String key, long owner) {
         finish(key);
-        return recordAndRemove(key, Origin.NOBODY).whenComplete((_, failure) -> {
-            if (key != null) {
-                repeatIf(failure != null && isOutage(failure), key);
-            }
-        });
+        return recordAndRemove(key, Origin.NOBODY).whenComplete((_, failure) -> repeatIf(isOutage(failure), key));
     }
 
     @Override
@@ -88,7 +84,7 @@ final class KeptStore extends CacheStore {
                 .thenCompose(found -> found.filter(entry -> isShared(entry.value()))
                         .map(entry -> entries().removeIfVersionAsync(key, entry.version(), options))
                         .orElse(completedFuture(false)))
-                .whenComplete((_, failure) -> repeatIf(failure != null && isOutage(failure), key))
+                .whenComplete((_, failure) -> repeatIf(isOutage(failure), key))
                 .thenCompose(wasThere -> evict(key, Origin.NOBODY).thenApply(_ -> wasThere));
     }
 
@@ -108,9 +104,9 @@ final class KeptStore extends CacheStore {
         }
     }
 
-    private void repeatIf(boolean isNeeded, String key) {
+    private void repeatIf(boolean isNeeded, @Nullable String key) {
         synchronized (unfinished) {
-            if (isNeeded && unfinished.size() < MAX_UNFINISHED) {
+            if (isNeeded && key != null && unfinished.size() < MAX_UNFINISHED) {
                 unfinished.add(key);
                 outage.missedOnly(key);
             }
