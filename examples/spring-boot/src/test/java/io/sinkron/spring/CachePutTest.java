@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.sinkron.Codec;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
@@ -34,6 +35,11 @@ class CachePutTest {
         @CachePut(cacheNames = "rows", key = "#p0")
         public String put(int key, Supplier<String> source) {
             return source.get();
+        }
+
+        @CachePut(cacheNames = "rows", key = "#p0.incrementAndGet()")
+        public String putNext(AtomicInteger ids) {
+            return "next";
         }
 
         @CacheEvict(cacheNames = "rows", allEntries = true, beforeInvocation = true)
@@ -114,6 +120,13 @@ class CachePutTest {
             apps.here("rows").evict(7);
             assertEquals(here.put(7, () -> "new"), there.get(7, hit()));
         }
+    }
+
+    @Test
+    void aKeysExpressionCallsItsMethodsOnce() {
+        AtomicInteger ids = new AtomicInteger(40);
+        here.putNext(ids);
+        assertEquals(41, ids.get());
     }
 
     @Test
