@@ -1,5 +1,6 @@
 package io.sinkron.spring;
 
+import io.sinkron.spring.support.InvalidSetupException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +30,6 @@ final class Property {
      * because the value may contain a password.
      */
     static IllegalStateException wrong(String name, String remedy) {
-        return new IllegalStateException("Property sinkron." + name + ": " + remedy);
+        return new InvalidSetupException("Property sinkron." + name + ": " + remedy);
     }
 }

@@ -35,6 +35,7 @@ import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.core.SpringProperties;
 import org.springframework.core.env.StandardEnvironment;
+import org.springframework.mock.env.MockEnvironment;
 
 @Timeout(120)
 class NodeTest {
@@ -78,6 +79,31 @@ class NodeTest {
         refused("redis.uri:", "redis.prefix=shop");
         refused("redis.uri:", "redis.uri=http://user:secret@localhost");
         refused("redis.prefix:", "redis.uri=redis://localhost", "redis.prefix={}");
+    }
+
+    @Test
+    void aClientsLocksShowItsApplicationAndItsHost() throws IOException {
+        String address = "127.0.0.1:" + FreePorts.next();
+        Map<List<String>, String> names = Map.of(
+                List.of("Billing API", "web_3.example.org"), "Billing-API.web-3",
+                List.of("shop", "shop-7d9f8-x2x4z"), "shop.7d9f8-x2x4z",
+                List.of("a".repeat(60), "h".repeat(60) + "9"), "a".repeat(28) + "." + "h".repeat(17) + "9");
+        try (Sinkron member = start("node=a", "volatile-log=true", "members=a=" + address)) {
+            for (var each : names.entrySet()) {
+                var environment = new MockEnvironment()
+                        .withProperty("spring.application.name", each.getKey().get(0))
+                        .withProperty("HOSTNAME", each.getKey().get(1));
+                try (Sinkron client = new NodeStarter(properties("servers=" + address)).start(List.of(), environment);
+                        LockHandle lock = client.locks().lock("a", Apps.PATIENCE)) {
+                    var holder = member.locks()
+                            .administration()
+                            .status(lock.name())
+                            .holders()
+                            .getFirst();
+                    assertTrue(holder.label().matches(each.getValue() + "[.][0-9a-f]{16}/.+"), holder.label());
+                }
+            }
+        }
     }
 
     @Test

@@ -3,7 +3,7 @@
 const { ownerId } = require('./layout.js');
 
 /** The owners that the library names itself. Their requests' labels say more. */
-const UNNAMED = /^(thread|request|candidate)-\d+$/;
+const UNNAMED = /^((thread|request|candidate)-\d+(-run-\d+)?|call-[0-9a-f]{8,}-[0-9a-f-]+)$/;
 
 let sessions = new Map();
 /** The labels of the requests of the holders and waiters that are shown, by their owners. */
