@@ -1,5 +1,6 @@
 package io.sinkron.outbox;
 
+import io.sinkron.InnoDbServer;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.sinkron.InnoDbServer;
 import io.sinkron.Postgres;
 import io.sinkron.queue.Message;
 import java.io.IOException;

@@ -2,6 +2,7 @@ package io.sinkron.spring;
 
 import io.sinkron.lock.LockHandle;
 import io.sinkron.spring.support.LostLocks;
+import java.lang.ScopedValue.CallableOp;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -37,7 +38,8 @@ public final class CurrentLock {
 
     /**
      * Returns the lock of the innermost {@link WithLock} or {@link RunOnce} method on this thread. Don't close it. If
-     * the work continues on another thread, pass the lock to that thread.
+     * the work continues on another thread, pass the lock to that thread. A method with several locks gets one handle
+     * for all of them, as from {@link io.sinkron.lock.LockOperations#lockAll(java.util.List) lockAll}.
      *
      * @return the lock
      * @throws IllegalStateException if no such method runs on this thread
@@ -65,9 +67,10 @@ public final class CurrentLock {
      * Runs a method with {@code handle} as the current lock. Fails if the lock has been lost when the method returns,
      * unless the method has committed a transaction.
      */
-    static @Nullable Object proceed(MethodInvocation call, LockHandle handle, String owner) throws Throwable {
+    static @Nullable Object proceed(CallableOp<@Nullable Object, Throwable> method, LockHandle handle, String owner)
+            throws Throwable {
         CurrentLock current = new CurrentLock(handle, owner, innermost());
-        Object result = ScopedValue.where(INNERMOST, current).call(call::proceed);
+        Object result = ScopedValue.where(INNERMOST, current).call(method);
         // After a commit, an exception would make the caller repeat work that is done.
         if (!current.hasCommitted) {
             LostLocks.check(handle);
@@ -92,6 +95,15 @@ public final class CurrentLock {
 
     static boolean isPresent() {
         return innermost() != null;
+    }
+
+    static boolean isInJob() {
+        return innermost() instanceof CurrentLock current && current.handle instanceof JobLock;
+    }
+
+    /** Whether a grant is no newer than the current lock, and so has only re-entered locks that were held before. */
+    static boolean includes(LockHandle grant) {
+        return innermost() instanceof CurrentLock current && grant.fencingToken() <= current.handle.fencingToken();
     }
 
     /**

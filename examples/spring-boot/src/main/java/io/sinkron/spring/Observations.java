@@ -7,6 +7,7 @@ import io.micrometer.observation.transport.ReceiverContext;
 import io.micrometer.observation.transport.SenderContext;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.SendObserver;
+import io.sinkron.spring.support.LockSet;
 import java.util.Map;
 import org.jspecify.annotations.NullMarked;
 import org.springframework.beans.factory.BeanCreationNotAllowedException;
@@ -31,10 +32,10 @@ final class Observations implements SendObserver {
         });
     }
 
-    Observation lockWait(String method, String lock) {
+    Observation lockWait(String method, LockSet locks) {
         return Observation.createNotStarted("sinkron.lock.acquire", registry.obtain())
                 .lowCardinalityKeyValue("method", method)
-                .highCardinalityKeyValue("lock", lock);
+                .highCardinalityKeyValue("lock", String.join(", ", locks.names()));
     }
 
     /** Returns the observation of one call of a job. The caller sets the tag {@code outcome} when the call ends. */

@@ -25,6 +25,7 @@ import io.sinkron.lock.NotHolderException;
 import io.sinkron.spring.reactive.Invocation;
 import io.sinkron.spring.reactive.LockedSubscription;
 import io.sinkron.spring.reactive.ResultKind;
+import io.sinkron.spring.support.LockSet;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -347,6 +348,10 @@ class ReactiveLockTest {
         }
     }
 
+    private static LockSet lockA(Duration maxWait) {
+        return new LockSet(List.of("a"), LockMode.EXCLUSIVE, "", System.nanoTime() + maxWait.toNanos());
+    }
+
     @Test
     void aGrantThatOvertakesItsCancelIsReleased() {
         CompletableFuture<LockHandle> asked = new CompletableFuture<>() {
@@ -360,7 +365,7 @@ class ReactiveLockTest {
         Mono<?> result = (Mono<?>) LockedSubscription.result(
                 new Invocation(null, ResultKind.MONO, CurrentLock::proceedWithoutLock),
                 () -> locks,
-                () -> LockRequest.exclusive("a"),
+                () -> lockA(Duration.ZERO),
                 request -> Observation.NOOP);
         result.subscribe().dispose();
         asked.complete(node.locks().lock(LockRequest.exclusive("a")));
@@ -425,7 +430,7 @@ class ReactiveLockTest {
         Mono<?> second = (Mono<?>) LockedSubscription.result(
                 new Invocation(null, ResultKind.MONO, CurrentLock::proceedWithoutLock),
                 () -> recording,
-                () -> LockRequest.exclusive("a").maxWait(maxWait),
+                () -> lockA(maxWait),
                 request -> Observation.NOOP);
         Sinks.Empty<Void> secondBegins = Sinks.empty();
         Sinks.Empty<Void> firstGivesUp = Sinks.empty();

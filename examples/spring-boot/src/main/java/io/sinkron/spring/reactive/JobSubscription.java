@@ -6,6 +6,7 @@ import io.sinkron.runtime.Interrupter;
 import io.sinkron.runtime.SystemPlatform;
 import io.sinkron.runtime.Waits;
 import io.sinkron.spring.support.Futures;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -117,7 +118,7 @@ public final class JobSubscription {
         });
         lock.onLost(() -> idle.complete(null));
         HeldLock outer = HeldLock.innermost(sink.contextView()).orElse(null);
-        HeldLock held = new HeldLock(lock, owner, call, callersTransaction, nested, outer);
+        HeldLock held = new HeldLock(lock, List.of(lock.name()), owner, call, callersTransaction, nested, outer);
         try {
             CompletableFuture<Void> result = held.run(method)
                     .contextWrite(context -> context.putAll(sink.contextView()).put(Results.OBSERVATION, observation))

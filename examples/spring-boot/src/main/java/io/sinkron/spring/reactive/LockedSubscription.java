@@ -5,13 +5,13 @@ import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
 import io.sinkron.lock.LockService;
 import io.sinkron.spring.support.Futures;
-import java.time.Duration;
+import io.sinkron.spring.support.LockSet;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -34,12 +34,8 @@ import reactor.util.context.ContextView;
 @NullMarked
 public final class LockedSubscription {
     private final LockService locks;
-    private final LockRequest request;
     private final ContextView context;
     private final @Nullable ReactiveTransaction transaction;
-    private final @Nullable HeldLock enclosing;
-    private final @Nullable Scope scope;
-    private final String owner;
     private final Hold call = new Hold(this::release);
 
     /** The locks granted so far: the turns, if this call needs any, and then the method's own lock. */
@@ -50,18 +46,10 @@ public final class LockedSubscription {
 
     private record Grant(LockHandle handle, Hold hold) {}
 
-    private LockedSubscription(
-            LockService locks, LockRequest request, ContextView context, @Nullable ReactiveTransaction transaction) {
+    private LockedSubscription(LockService locks, ContextView context, @Nullable ReactiveTransaction transaction) {
         this.locks = locks;
-        this.request = request;
         this.context = context;
         this.transaction = transaction;
-        this.enclosing = HeldLock.all(context)
-                .filter(outer -> outer.handle().name().equals(request.lock()))
-                .findFirst()
-                .orElse(null);
-        this.scope = enclosing != null ? enclosing.scope() : transaction != null ? transaction.scope() : null;
-        this.owner = scope == null ? Scope.newId() : scope.owner();
     }
 
     /**
@@ -73,22 +61,24 @@ public final class LockedSubscription {
     public static Object result(
             Invocation method,
             Supplier<LockService> locks,
-            Supplier<LockRequest> requests,
-            Function<LockRequest, Observation> waits) {
+            Supplier<LockSet> requests,
+            Function<LockSet, Observation> waits) {
         return Results.fromFlux(method.kind(), Flux.deferContextual(context -> {
-            LockRequest request = requests.get();
+            LockSet request = requests.get();
+            if (request.names().isEmpty()) {
+                return method.proceed();
+            }
             return ReactiveTransactions.join()
-                    .flatMapMany(transaction -> new LockedSubscription(
-                                    locks.get(), request, context, transaction.orElse(null))
-                            .run(method, waits.apply(request)));
+                    .flatMapMany(transaction -> new LockedSubscription(locks.get(), context, transaction.orElse(null))
+                            .run(request, method, waits.apply(request)));
         }));
     }
 
-    private Flux<Object> run(Invocation method, Observation wait) {
+    private Flux<Object> run(LockSet request, Invocation method, Observation wait) {
         wait.parentObservation(context.getOrDefault(Results.OBSERVATION, null));
         Mono<Object> released = Mono.defer(() -> Hold.await(end())).then(Mono.empty());
-        return Mono.using(wait::start, started -> acquire().doOnError(wait::error), Observation::stop)
-                .flatMapMany(grant -> held(grant).run(method))
+        return Mono.using(wait::start, started -> acquire(request).doOnError(wait::error), Observation::stop)
+                .flatMapMany(lock -> lock.run(method))
                 .onErrorResume(failure -> released.then(Mono.error(failure)))
                 .concatWith(released)
                 .doFinally(signal -> {
@@ -96,23 +86,41 @@ public final class LockedSubscription {
                 });
     }
 
-    private Mono<Grant> acquire() {
-        LockRequest own = request.owner(owner);
+    /**
+     * Acquires the locks that each enclosing method holds under that method's owner, and then all others in one request.
+     */
+    private Mono<HeldLock> acquire(LockSet request) {
+        Mono<Optional<HeldLock>> outer = Mono.just(HeldLock.innermost(context));
+        List<String> rest = new ArrayList<>(request.names());
+        for (HeldLock enclosing : HeldLock.all(context).toList()) {
+            List<String> held = rest.stream().filter(enclosing::holds).toList();
+            rest.removeAll(held);
+            outer = within(outer, request.names(held), enclosing);
+        }
+        return within(outer, request.names(rest), null).map(Optional::orElseThrow);
+    }
+
+    private Mono<Optional<HeldLock>> within(
+            Mono<Optional<HeldLock>> outer, LockSet part, @Nullable HeldLock enclosing) {
+        if (part.names().isEmpty()) {
+            return outer;
+        }
+        Scope scope = enclosing != null ? enclosing.scope() : transaction != null ? transaction.scope() : null;
+        LockSet own = part.owner(scope == null ? Scope.newId() : scope.owner());
+        return outer.flatMap(earlier ->
+                askInTurn(own, scope, enclosing).map(grant -> Optional.of(held(grant, own, earlier.orElse(null)))));
+    }
+
+    private Mono<Grant> askInTurn(LockSet own, @Nullable Scope scope, @Nullable HeldLock enclosing) {
         if (scope == null) {
             return ask(own, null);
         }
-        long beganNanos = System.nanoTime();
-        UnaryOperator<LockRequest> inTimeLeft = next -> {
-            Duration left = request.maxWait().minusNanos(System.nanoTime() - beganNanos);
-            return next.maxWait(left.isNegative() ? Duration.ZERO : left);
-        };
         if (enclosing == null || transaction == null || enclosing.isWithin(transaction.scope())) {
-            return ask(scope.turn(request), null).flatMap(turn -> ask(inTimeLeft.apply(own), null));
+            return ask(scope.turn(own), null).flatMap(_ -> ask(own, null));
         }
         Scope inner = transaction.scope();
-        return ask(scope.turn(request).owner(inner.owner()), null)
-                .flatMap(outerTurn -> ask(inTimeLeft.apply(inner.turn(request)), null)
-                        .flatMap(turn -> ask(inTimeLeft.apply(own), outerTurn.hold())));
+        return ask(scope.turn(own).owner(inner.owner()), null)
+                .flatMap(outerTurn -> ask(inner.turn(own), null).flatMap(_ -> ask(own, outerTurn.hold())));
     }
 
     /**
@@ -121,9 +129,11 @@ public final class LockedSubscription {
      *
      * @param along an earlier grant that must last as long as this one, if any
      */
-    private Mono<Grant> ask(LockRequest wanted, @Nullable Hold along) {
+    private Mono<Grant> ask(LockSet wanted, @Nullable Hold along) {
         return Mono.create(sink -> {
-            CompletableFuture<LockHandle> asked = locks.lockAsync(wanted);
+            List<LockRequest> requests = wanted.requests();
+            CompletableFuture<LockHandle> asked =
+                    requests.size() == 1 ? locks.lockAsync(requests.getFirst()) : locks.lockAllAsync(requests);
             sink.onCancel(() -> asked.cancel(false));
             var unused = asked.whenComplete((handle, failure) -> {
                 if (failure != null) {
@@ -146,14 +156,15 @@ public final class LockedSubscription {
         return !isReleased && grants.add(grant);
     }
 
-    private HeldLock held(Grant grant) {
+    private HeldLock held(Grant grant, LockSet own, @Nullable HeldLock outer) {
         HeldLock lock = new HeldLock(
                 grant.handle(),
-                owner,
+                own.names(),
+                own.owner(),
                 call,
                 transaction == null ? null : transaction.scope(),
                 null,
-                HeldLock.innermost(context).orElse(null));
+                outer);
         if (transaction != null) {
             // The caller's transaction keeps the method's lock until it ends. It doesn't keep its own turn,
             // because its next locked call must acquire that.

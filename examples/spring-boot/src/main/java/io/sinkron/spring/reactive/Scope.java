@@ -1,7 +1,7 @@
 package io.sinkron.spring.reactive;
 
 import io.sinkron.common.Limits;
-import io.sinkron.lock.LockRequest;
+import io.sinkron.spring.support.LockSet;
 import java.nio.charset.StandardCharsets;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
@@ -41,17 +41,21 @@ record Scope(String owner, String id) {
     }
 
     /**
-     * Returns the request for the second lock, with which the calls in this scope take turns. Its name is the original
+     * Returns the second locks, with which the calls in this scope take turns. The name of each is the original
      * lock's name plus a suffix that begins with {@code #sinkron:}. The original name is shortened only if the result
      * would be too long, because a restricted client's access rights are checked against the part before the suffix.
      */
-    LockRequest turn(LockRequest request) {
-        String name = request.lock();
+    LockSet turn(LockSet locks) {
+        return locks.names(locks.names().stream().map(this::turn).toList()).owner("");
+    }
+
+    private String turn(String lock) {
+        String name = lock;
         String suffix = "#sinkron:" + id;
         if ((name + suffix).getBytes(StandardCharsets.UTF_8).length > Limits.MAX_NAME_BYTES) {
             name = name.substring(0, name.offsetByCodePoints(0, MAX_NAME_CHARACTERS))
                     + UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8));
         }
-        return LockRequest.of(name + suffix, request.mode()).maxWait(request.maxWait());
+        return name + suffix;
     }
 }

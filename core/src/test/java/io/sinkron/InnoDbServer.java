@@ -1,6 +1,7 @@
-package io.sinkron.outbox;
+package io.sinkron;
 
-import io.sinkron.FreePorts;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -9,12 +10,14 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Assumptions;
 
 /** Empty databases in a real MariaDB or MySQL. The first call starts the server on a free port, until the JVM ends. */
-final class InnoDbServer {
-    static final InnoDbServer MARIADB = new InnoDbServer("mariadb", "Debian's package mariadb-server-core");
-    static final InnoDbServer MYSQL = new InnoDbServer("mysql", "MySQL's mysqld on the path");
+public final class InnoDbServer {
+    public static final InnoDbServer MARIADB = new InnoDbServer("mariadb", "Debian's package mariadb-server-core");
+    public static final InnoDbServer MYSQL = new InnoDbServer("mysql", "MySQL's mysqld on the path");
 
     /** The shell's input closes when the JVM ends. The server's time zone is neither UTC nor that of the JVM. */
     private static final String SCRIPT = """
@@ -33,7 +36,7 @@ final class InnoDbServer {
             wait
             """;
 
-    /** Without TLS, so that {@link MutingProxy} can read the statements. */
+    /** Without TLS, so that a test's proxy can read the statements. */
     private static final String OPTIONS = "?user=root&sslMode=DISABLED";
 
     private final String product;
@@ -48,7 +51,7 @@ final class InnoDbServer {
     }
 
     /** Creates a database, and returns its JDBC URL. */
-    synchronized String database() throws IOException {
+    public synchronized String database() throws IOException {
         String log = "target/" + product + ".log";
         if (server == null) {
             String port = Integer.toString(FreePorts.next());
@@ -59,7 +62,11 @@ final class InnoDbServer {
                     .start();
         }
         String name = "test" + ++databases;
-        TestDatabase.await("the server has started; see " + log, () -> tryCreate(name));
+        long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        while (!tryCreate(name)) {
+            assertTrue(System.nanoTime() - end < 0, "the server has not started; see " + log);
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(20));
+        }
         return address + name + OPTIONS;
     }
 

@@ -1,0 +1,276 @@
+package io.sinkron.spring;
+
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.sql.Blob;
+import java.sql.Clob;
+import java.sql.Connection;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoField;
+import java.time.temporal.Temporal;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.hibernate.LockMode;
+import org.hibernate.StatelessSession;
+import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
+import org.hibernate.collection.spi.PersistentCollection;
+import org.hibernate.dialect.MySQLDialect;
+import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.event.spi.EventSource;
+import org.hibernate.metamodel.mapping.BasicValuedModelPart;
+import org.hibernate.metamodel.mapping.EntityAssociationMapping;
+import org.hibernate.persister.collection.CollectionPersister;
+import org.hibernate.type.BasicType;
+import org.hibernate.type.ComponentType;
+import org.hibernate.type.EntityType;
+import org.hibernate.type.Type;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares what a Hibernate session has loaded with the database. It reads on that session's connection, but through a
+ * stateless session, so that it neither flushes nor changes an entity.
+ */
+@NullMarked
+final class StoredRows implements AutoCloseable {
+    private final EventSource session;
+    private final StatelessSession reader;
+
+    private record Attribute(
+            String path,
+            Type type,
+            boolean isUpdatable,
+            @Nullable Object loaded) {
+        /** Splits an embeddable that may contain a collection, because a query can't select it as a whole. */
+        Stream<Attribute> selectable() {
+            if (!(type instanceof ComponentType parts)
+                    || Stream.of(parts.getSubtypes())
+                            .noneMatch(part -> part.isCollectionType() || part.isComponentType())) {
+                return Stream.of(this);
+            }
+            return IntStream.range(0, parts.getSubtypes().length)
+                    .mapToObj(i -> new Attribute(
+                            path + "." + parts.getPropertyNames()[i],
+                            parts.getSubtypes()[i],
+                            isUpdatable,
+                            parts.getPropertyValue(loaded, i)))
+                    .flatMap(Attribute::selectable);
+        }
+    }
+
+    private StoredRows(EventSource session, String suffix) {
+        var own = session.getJdbcSessionContext().getStatementInspector();
+        UnaryOperator<String> inspector = sql -> Objects.requireNonNullElse(own.inspect(sql), sql) + suffix;
+        this.session = session;
+        this.reader = session.getFactory()
+                .withStatelessOptions()
+                .connection(session.getJdbcCoordinator().getLogicalConnection().getPhysicalConnection())
+                .tenantIdentifier(session.getTenantIdentifierValue())
+                .statementInspector(inspector)
+                .openStatelessSession();
+    }
+
+    /** Locks no row, because the session's entities may belong to other locks. */
+    static StoredRows forReading(EventSource session) {
+        return new StoredRows(session, "");
+    }
+
+    /** Sees the latest commits even in an old snapshot of MySQL, which takes a locking read. */
+    static StoredRows forWriting(EventSource session) {
+        return new StoredRows(session, isMySql(session) ? " for update" : "");
+    }
+
+    /** Includes MariaDB. */
+    static boolean isMySql(EventSource session) {
+        return session.getJdbcServices().getDialect() instanceof MySQLDialect;
+    }
+
+    /** Whether the session may read an old row and then update it. Other databases refuse such an update. */
+    static boolean mayReadOldSnapshot(EventSource session) {
+        return isMySql(session)
+                && session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
+                && !session.doReturningWork(Connection::getAutoCommit);
+    }
+
+    boolean exists(EntityEntry entry) {
+        return !select("0", entry.getEntityName() + " o", entry, "").isEmpty();
+    }
+
+    private List<Object[]> select(String columns, String from, EntityEntry entry, String order) {
+        String query = "select " + columns + " from " + from + " where id(o) = :id " + order;
+        return reader.createSelectionQuery(query, Object[].class)
+                .setParameter("id", entry.getId())
+                .getResultList();
+    }
+
+    /** Whether the row is gone, or an update would overwrite a value that the session hasn't seen. */
+    boolean hasChanged(EntityEntry entry) {
+        // A read-only entity has no loaded state. WRITE means that the row is locked by this transaction's own write.
+        if (entry.getLoadedState() == null || !entry.isExistsInDatabase() || entry.getLockMode() == LockMode.WRITE) {
+            return false;
+        }
+        List<Attribute> written = attributesOf(entry)
+                .filter(each -> each.isUpdatable && !each.type.isCollectionType() && !each.type.isAnyType())
+                .toList();
+        StringBuilder columns = new StringBuilder("0");
+        StringBuilder from = new StringBuilder(entry.getEntityName() + " o");
+        for (int i = 0; i < written.size(); i++) {
+            String path = "o." + written.get(i).path;
+            if (!(entry.getPersister().findByPath(written.get(i).path) instanceof EntityAssociationMapping toOne)) {
+                columns.append(", " + path);
+            } else if (toOne.isFkOptimizationAllowed()
+                    && toOne.isReferenceToPrimaryKey()
+                    && toOne.getAssociatedEntityMappingType().getIdentifierMapping() instanceof BasicValuedModelPart) {
+                // Avoid a join, whose row a locking read would lock too.
+                columns.append(", id(" + path + ")");
+            } else {
+                columns.append(", id(a" + i + ")");
+                from.append(" left join " + path + " a" + i);
+            }
+        }
+        List<Object[]> rows = select(columns.toString(), from.toString(), entry, "");
+        return rows.isEmpty()
+                || IntStream.range(0, written.size())
+                        .anyMatch(i -> !isSame(written.get(i).type, rows.getFirst()[i + 1], written.get(i).loaded));
+    }
+
+    boolean haveCollectionsChanged(EntityEntry entry) {
+        return collectionsOf(entry).anyMatch(collection -> hasChanged(entry, collection));
+    }
+
+    /** Whether a loaded collection that has a table of its own differs from that table. */
+    @SuppressWarnings("removal") // Hibernate 7 has no other way to the Type of an element
+    boolean hasChanged(EntityEntry owner, @Nullable PersistentCollection<?> collection) {
+        if (collection == null || !collection.wasInitialized() || collection.getRole() == null) {
+            return false;
+        }
+        CollectionPersister type = typeOf(collection, session);
+        if (type.isInverse() || type.isOneToMany() || type.isAffectedByEnabledFilters(session)) {
+            return false;
+        }
+        Object snapshot = collection.getStoredSnapshot();
+        boolean hasKeys = snapshot instanceof Map && type.hasIndex();
+        boolean isOrdered = !hasKeys && type.hasIndex();
+        Collection<?> elements = switch (snapshot) {
+            case Map<?, ?> map -> hasKeys ? map.entrySet() : map.values();
+            case Collection<?> list -> list;
+            case null, default -> null;
+        };
+        if (elements == null) {
+            return false;
+        }
+        Type element = type.getElementType();
+        String entity = type.getOwnerEntityPersister().getEntityName();
+        List<Object[]> rows = new ArrayList<>(select(
+                (hasKeys ? "key(e)" : "0") + (element.isEntityType() ? ", id(e)" : ", value(e)"),
+                entity + " o join o" + type.getRole().substring(entity.length()) + " e",
+                owner,
+                isOrdered ? "order by index(e)" : ""));
+        for (Object loaded : elements.stream().filter(Objects::nonNull).toList()) {
+            int match = IntStream.range(0, isOrdered ? Math.min(1, rows.size()) : rows.size())
+                    .filter(i -> hasKeys && loaded instanceof Map.Entry<?, ?> pair
+                            ? isSame(type.getIndexType(), rows.get(i)[0], pair.getKey())
+                                    && isSame(element, rows.get(i)[1], pair.getValue())
+                            : isSame(element, rows.get(i)[1], loaded))
+                    .findFirst()
+                    .orElse(-1);
+            if (match < 0) {
+                return true;
+            }
+            rows.remove(match);
+        }
+        return !rows.isEmpty();
+    }
+
+    static Stream<PersistentCollection<?>> collectionsOf(EntityEntry entry) {
+        return attributesOf(entry)
+                .flatMap(each ->
+                        each.loaded instanceof PersistentCollection<?> collection ? Stream.of(collection) : null);
+    }
+
+    private static Stream<Attribute> attributesOf(EntityEntry entry) {
+        var type = entry.getPersister();
+        Object[] loaded = Objects.requireNonNullElse(entry.getLoadedState(), new Object[0]);
+        return IntStream.range(0, loaded.length)
+                .mapToObj(i -> new Attribute(
+                        type.getPropertyNames()[i],
+                        type.getPropertyTypes()[i],
+                        type.getPropertyUpdateability()[i],
+                        loaded[i]))
+                .filter(each -> each.loaded != LazyPropertyInitializer.UNFETCHED_PROPERTY)
+                .flatMap(Attribute::selectable);
+    }
+
+    static CollectionPersister typeOf(PersistentCollection<?> collection, EventSource session) {
+        return session.getFactory().getMappingMetamodel().getCollectionDescriptor(collection.getRole());
+    }
+
+    private boolean isSame(Type type, @Nullable Object stored, @Nullable Object loaded) {
+        if (loaded instanceof Blob || loaded instanceof Clob) {
+            return true;
+        }
+        return switch (type) {
+            case ComponentType parts ->
+                IntStream.range(0, parts.getSubtypes().length)
+                        .allMatch(i -> isSame(
+                                parts.getSubtypes()[i],
+                                parts.getPropertyValue(stored, i),
+                                parts.getPropertyValue(loaded, i)));
+            case EntityType _ -> Objects.deepEquals(idOf(type, stored), idOf(type, loaded));
+            case BasicType<?> _ when stored == null || loaded == null -> stored == null && loaded == null;
+            // The last two tests are for converted values and for JSON, whose classes may lack equals().
+            case BasicType<?> basic ->
+                type.isEqual(stored, loaded)
+                        || isRounded(stored, loaded)
+                        || Objects.deepEquals(
+                                basic.convertToRelationalValue(stored), basic.convertToRelationalValue(loaded))
+                        || Objects.deepEquals(
+                                type.disassemble(stored, session, null), type.disassemble(loaded, session, null));
+            default -> true;
+        };
+    }
+
+    private @Nullable Object idOf(Type association, @Nullable Object entityOrId) {
+        return association.getReturnedClass().isInstance(entityOrId)
+                ? session.getFactory().getPersistenceUnitUtil().getIdentifier(entityOrId)
+                : entityOrId;
+    }
+
+    /** Whether the column has dropped some digits of a value that the session has written in an earlier transaction. */
+    private static boolean isRounded(@Nullable Object stored, @Nullable Object loaded) {
+        if (stored instanceof BigDecimal column && loaded instanceof BigDecimal field) {
+            return column.scale() > 0 && column.equals(field.setScale(column.scale(), RoundingMode.HALF_UP));
+        }
+        if (instantOf(stored) instanceof Instant column && instantOf(loaded) instanceof Instant field) {
+            long unitNanos =
+                    column.getNano() == 0 ? 1_000_000_000 : column.getNano() % 1_000_000 == 0 ? 1_000_000 : 1_000;
+            return Duration.between(column, field).abs().compareTo(Duration.ofNanos(unitNanos)) < 0;
+        }
+        return false;
+    }
+
+    @SuppressWarnings("JavaUtilDate") // an entity may have one
+    private static @Nullable Instant instantOf(@Nullable Object value) {
+        return switch (value) {
+            case Date date -> Instant.ofEpochMilli(date.getTime());
+            case LocalDateTime local -> local.toInstant(ZoneOffset.UTC);
+            case Temporal time when time.isSupported(ChronoField.INSTANT_SECONDS) -> Instant.from(time);
+            case null, default -> null;
+        };
+    }
+
+    @Override
+    public void close() {
+        reader.close();
+    }
+}

@@ -1,0 +1,645 @@
+package io.sinkron.spring;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertSame;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.sinkron.Sinkron;
+import jakarta.persistence.AttributeConverter;
+import jakarta.persistence.CascadeType;
+import jakarta.persistence.Column;
+import jakarta.persistence.Convert;
+import jakarta.persistence.ElementCollection;
+import jakarta.persistence.Embeddable;
+import jakarta.persistence.Embedded;
+import jakarta.persistence.EmbeddedId;
+import jakarta.persistence.Entity;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.EnumType;
+import jakarta.persistence.Enumerated;
+import jakarta.persistence.FetchType;
+import jakarta.persistence.Id;
+import jakarta.persistence.IdClass;
+import jakarta.persistence.Inheritance;
+import jakarta.persistence.InheritanceType;
+import jakarta.persistence.JoinColumn;
+import jakarta.persistence.JoinColumns;
+import jakarta.persistence.JoinTable;
+import jakarta.persistence.Lob;
+import jakarta.persistence.ManyToMany;
+import jakarta.persistence.ManyToOne;
+import jakarta.persistence.OneToMany;
+import jakarta.persistence.OneToOne;
+import jakarta.persistence.OrderColumn;
+import java.math.BigDecimal;
+import java.time.DayOfWeek;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.hibernate.Hibernate;
+import org.hibernate.annotations.JdbcTypeCode;
+import org.hibernate.annotations.NotFound;
+import org.hibernate.annotations.NotFoundAction;
+import org.hibernate.resource.jdbc.spi.StatementInspector;
+import org.hibernate.type.SqlTypes;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.dao.OptimisticLockingFailureException;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+import org.springframework.transaction.TransactionDefinition;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Propagation;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Locked methods whose entities, or whose snapshot, are older than the lock. Subclasses use other databases than H2. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Timeout(180)
+class StaleEntitiesTest {
+    private final AtomicInteger statements = new AtomicInteger();
+    private final HikariDataSource pool = new HikariDataSource();
+    private EntityManagerFactory entities;
+    private Sinkron node;
+    private ConfigurableApplicationContext app;
+    EntityManager database;
+    Locked locked;
+    long id;
+
+    @Entity(name = "wallet")
+    static class Wallet {
+        @Id
+        long id;
+
+        long cents;
+        String note;
+        Instant changed;
+
+        @Column(precision = 10, scale = 2)
+        BigDecimal fee;
+
+        @Embedded
+        Audit audit;
+
+        @Convert(converter = MottoConverter.class)
+        Motto motto;
+
+        @ManyToOne(fetch = FetchType.LAZY)
+        Wallet sponsor;
+
+        @ElementCollection
+        List<String> tags = new ArrayList<>();
+
+        @ElementCollection
+        @OrderColumn
+        List<String> steps = new ArrayList<>();
+
+        @ElementCollection
+        Map<String, Long> pots = new HashMap<>();
+
+        @ElementCollection
+        List<Audit> history = new ArrayList<>();
+
+        @ManyToMany
+        Set<Wallet> friends = new HashSet<>();
+    }
+
+    @Embeddable
+    static class Audit {
+        LocalDateTime seen;
+
+        @ManyToOne(fetch = FetchType.LAZY)
+        Wallet auditor;
+    }
+
+    /** Has no {@code equals}, so Hibernate takes its entity for changed at every flush. */
+    static class Motto {
+        String text;
+    }
+
+    static class MottoConverter implements AttributeConverter<Motto, String> {
+        @Override
+        public String convertToDatabaseColumn(Motto motto) {
+            return motto == null ? null : motto.text;
+        }
+
+        @Override
+        public Motto convertToEntityAttribute(String text) {
+            Motto motto = new Motto();
+            motto.text = text;
+            return text == null ? null : motto;
+        }
+    }
+
+    @Entity(name = "basket")
+    static class Basket {
+        @Id
+        long id;
+
+        long total;
+
+        @Lob
+        byte[] photo = {1};
+
+        @OneToMany(mappedBy = "basket", cascade = CascadeType.ALL, orphanRemoval = true)
+        List<Item> items = new ArrayList<>();
+    }
+
+    @Entity(name = "item")
+    static class Item {
+        @Id
+        long id;
+
+        long pieces;
+
+        @ManyToOne
+        Basket basket;
+
+        @OneToOne(fetch = FetchType.LAZY)
+        Box box;
+    }
+
+    record SeatId(long hall, long place) {}
+
+    @Embeddable
+    record Code(long major, long minor) {}
+
+    @Entity(name = "ticket")
+    static class Ticket {
+        @EmbeddedId
+        Code code;
+
+        long price;
+    }
+
+    @Embeddable
+    static class Extras {
+        String label;
+
+        @ElementCollection
+        Set<String> options = new HashSet<>();
+    }
+
+    @Entity(name = "seat")
+    @IdClass(SeatId.class)
+    @Inheritance(strategy = InheritanceType.JOINED)
+    static class Seat {
+        @Id
+        long hall;
+
+        @Id
+        long place;
+    }
+
+    /** Has the rarer kinds of mappings. */
+    @Entity(name = "box")
+    static class Box extends Seat {
+        long visits;
+
+        @Enumerated(EnumType.STRING)
+        DayOfWeek weekday;
+
+        @JdbcTypeCode(SqlTypes.JSON)
+        Map<String, String> settings;
+
+        @Embedded
+        Extras extras = new Extras();
+
+        @Embedded
+        Audit audit;
+
+        @ManyToOne
+        Ticket ticket;
+
+        @OneToOne
+        Wallet payer;
+
+        @ManyToOne
+        @NotFound(action = NotFoundAction.IGNORE)
+        Wallet sponsor;
+
+        @OneToOne(mappedBy = "box")
+        Item program;
+
+        @ManyToOne
+        @JoinTable(name = "box_guest")
+        Wallet guest;
+
+        @OneToMany
+        @JoinColumns({
+            @JoinColumn(name = "in_hall", referencedColumnName = "hall"),
+            @JoinColumn(name = "in_place", referencedColumnName = "place")
+        })
+        List<Ticket> sold = new ArrayList<>();
+    }
+
+    @EnableTransactionManagement(proxyTargetClass = true)
+    static class Locked {
+        @WithLock("'wallet/' + #p0")
+        @Transactional
+        public void run(long id, Runnable work) {
+            work.run();
+        }
+
+        @WithLock("'wallet/' + #p0")
+        @Transactional(propagation = Propagation.REQUIRES_NEW)
+        public void runAlone(long id, Runnable work) {
+            work.run();
+        }
+    }
+
+    String url() throws Exception {
+        return "jdbc:h2:mem:wallets";
+    }
+
+    @BeforeAll
+    void start() throws Exception {
+        pool.setJdbcUrl(url());
+        StatementInspector counter = sql -> {
+            statements.incrementAndGet();
+            return sql;
+        };
+        LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
+        factory.setDataSource(pool);
+        factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+        factory.setManagedTypes(PersistenceManagedTypes.of(
+                Stream.of(Wallet.class, Basket.class, Item.class, Ticket.class, Seat.class, Box.class)
+                        .map(Class::getName)
+                        .toArray(String[]::new)));
+        factory.setJpaPropertyMap(Map.of(
+                "hibernate.hbm2ddl.auto", "create-only", "hibernate.session_factory.statement_inspector", counter));
+        factory.afterPropertiesSet();
+        entities = factory.getObject();
+        database = SharedEntityManagerCreator.createSharedEntityManager(entities);
+        node = Sinkron.inMemory();
+        app = Apps.start(node, entities, JpaTransactionManager.class, Locked.class);
+        locked = app.getBean(Locked.class);
+    }
+
+    @AfterAll
+    void stop() {
+        if (app != null) {
+            app.close();
+            node.close();
+            entities.close();
+        }
+        pool.close();
+    }
+
+    @BeforeEach
+    void openWallets() {
+        id += 1_000;
+        inTransaction(() -> List.of(id, id + 1).forEach(this::open));
+    }
+
+    private Wallet open(long key) {
+        Wallet wallet = new Wallet();
+        wallet.id = key;
+        wallet.steps.addAll(List.of("a", "b"));
+        wallet.pots.putAll(Map.of("a", 1L, "b", 0L));
+        database.persist(wallet);
+        return wallet;
+    }
+
+    Wallet wallet() {
+        return database.find(Wallet.class, id);
+    }
+
+    TransactionTemplate transaction(int isolation) {
+        TransactionTemplate template = new TransactionTemplate(app.getBean(JpaTransactionManager.class));
+        template.setIsolationLevel(isolation);
+        return template;
+    }
+
+    private void inTransaction(Runnable work) {
+        transaction(TransactionDefinition.ISOLATION_READ_COMMITTED).executeWithoutResult(status -> work.run());
+    }
+
+    /** Binds one entity manager to the thread, as {@code spring.jpa.open-in-view} does for a request. */
+    private void inRequest(Runnable work) {
+        try (EntityManager ofRequest = entities.createEntityManager()) {
+            TransactionSynchronizationManager.bindResource(entities, new EntityManagerHolder(ofRequest));
+            work.run();
+        } finally {
+            TransactionSynchronizationManager.unbindResource(entities);
+        }
+    }
+
+    private List<Consumer<Runnable>> callers() {
+        return List.of(this::inRequest, this::inTransaction);
+    }
+
+    void previousHolder(Consumer<Wallet> change) {
+        Apps.inThread(() -> {
+                    locked.run(id, () -> change.accept(wallet()));
+                    return true;
+                })
+                .join();
+    }
+
+    <T> T stored(Function<Wallet, T> reader) {
+        try (EntityManager fresh = entities.createEntityManager()) {
+            return reader.apply(fresh.find(Wallet.class, id));
+        }
+    }
+
+    private void assertCents(long expected) {
+        assertEquals(expected, (long) stored(wallet -> wallet.cents));
+    }
+
+    String assertRefused(Runnable work) {
+        String message =
+                assertThrows(OptimisticLockingFailureException.class, work::run).getMessage();
+        assertTrue(message.contains("'wallet/") && message.contains("call the @WithLock method before"), message);
+        return message;
+    }
+
+    @Test
+    void anEntityFromBeforeTheLockShowsThePreviousHoldersChange() {
+        callers()
+                .forEach(caller -> caller.accept(() -> {
+                    Wallet early = wallet();
+                    database.find(Wallet.class, id + 1).note += "unflushed";
+                    previousHolder(wallet -> wallet.cents += 10);
+                    locked.run(id, () -> early.cents++);
+                }));
+        assertCents(22);
+        assertEquals("nullunflushedunflushed", database.find(Wallet.class, id + 1).note);
+    }
+
+    @Test
+    void anUnflushedChangeIsKeptAndFailsOnlyIfItsRowHasChangedToo() {
+        List<Consumer<Wallet>> changes = List.of(
+                wallet -> wallet.note += "!",
+                wallet -> wallet.tags.add("mine"),
+                wallet -> wallet.tags = new ArrayList<>(List.of("replaced")));
+        for (Consumer<Runnable> caller : callers()) {
+            for (Consumer<Wallet> change : changes) {
+                assertRefused(() -> caller.accept(() -> {
+                    change.accept(wallet());
+                    previousHolder(wallet -> wallet.cents += 10);
+                    locked.run(id, () -> wallet().cents++);
+                }));
+                caller.accept(() -> {
+                    change.accept(wallet());
+                    locked.run(id, () -> wallet().cents++);
+                });
+            }
+        }
+        assertCents(66);
+        assertEquals("null!! [replaced]", stored(wallet -> wallet.note + " " + List.copyOf(wallet.tags)));
+    }
+
+    @Test
+    void anUnflushedRemovalDoesNotDeleteAChangedRow() {
+        assertRefused(() -> inTransaction(() -> {
+            database.remove(wallet());
+            previousHolder(wallet -> wallet.cents++);
+            locked.run(id, () -> {});
+        }));
+        assertCents(1);
+    }
+
+    @Test
+    void aRowThatThePreviousHolderHasDeletedFailsOnlyAWrite() {
+        inRequest(() -> {
+            Wallet early = wallet();
+            previousHolder(database::remove);
+            locked.run(id, () -> {});
+            assertRefused(() -> locked.run(id, () -> early.cents++));
+        });
+    }
+
+    @Test
+    void aCollectionIsRefreshedAndItsUnflushedChangeIsChecked() {
+        List<Consumer<Wallet>> changes = List.of(
+                wallet -> wallet.tags.add("tag"),
+                wallet -> Collections.swap(wallet.steps, 0, 1),
+                wallet -> wallet.pots.replaceAll((pot, cents) -> 1 - cents),
+                wallet -> wallet.history.add(audit()),
+                wallet -> {
+                    Wallet friend = database.find(Wallet.class, id + 1);
+                    assertTrue(wallet.friends.remove(friend) || wallet.friends.add(friend));
+                });
+        Function<Wallet, String> state = wallet -> List.of(
+                        wallet.tags.size(),
+                        wallet.steps.getFirst(),
+                        wallet.pots.get("a"),
+                        wallet.history.size(),
+                        wallet.friends.size())
+                .toString();
+        for (Consumer<Wallet> change : changes) {
+            inTransaction(() -> {
+                assertNotNull(state.apply(wallet()));
+                previousHolder(change);
+                locked.run(id, () -> change.accept(wallet()));
+            });
+        }
+        assertEquals("[2, a, 1, 2, 0]", stored(state));
+        for (Consumer<Wallet> change : changes) {
+            assertRefused(() -> inTransaction(() -> {
+                change.accept(wallet());
+                previousHolder(change);
+                locked.run(id, () -> {});
+            }));
+        }
+        assertEquals("[3, b, 0, 3, 1]", stored(state));
+        inTransaction(() -> {
+            changes.forEach(change -> change.accept(wallet()));
+            locked.run(id, () -> {});
+        });
+        assertEquals("[4, a, 1, 4, 0]", stored(state));
+    }
+
+    private Audit audit() {
+        Audit audit = new Audit();
+        audit.seen = LocalDateTime.of(2020, 1, 1, 0, 0, 0, 123_456_789);
+        audit.auditor = database.getReference(Wallet.class, id + 1);
+        return audit;
+    }
+
+    @Test
+    void anUnchangedEntityKeepsItsCollections() {
+        inTransaction(() -> {
+            List<String> steps = wallet().steps;
+            steps.forEach(step -> locked.run(id, () -> assertSame(steps, wallet().steps)));
+            steps.add("c");
+        });
+        assertEquals(List.of("a", "b", "c"), stored(wallet -> List.copyOf(wallet.steps)));
+    }
+
+    @Test
+    void aRefreshNeitherDiscardsAChildsChangeNorFailsAtADeletedChild() {
+        inTransaction(() -> {
+            Basket basket = new Basket();
+            basket.id = id;
+            for (long key : List.of(id, id + 1)) {
+                Item item = new Item();
+                item.id = key;
+                item.basket = basket;
+                basket.items.add(item);
+            }
+            database.persist(basket);
+        });
+        inTransaction(() -> {
+            Basket early = database.find(Basket.class, id);
+            assertEquals(2, early.items.size());
+            previousHolder(wallet -> {
+                database.find(Basket.class, id).items.removeIf(item -> item.id != id);
+                database.find(Basket.class, id).total++;
+            });
+            locked.run(id, () -> early.total += 10L * early.items.size());
+        });
+        inTransaction(() -> {
+            database.find(Basket.class, id).items.getFirst().pieces = 7;
+            previousHolder(wallet -> database.find(Basket.class, id).total++);
+            locked.run(id, () -> {});
+        });
+        inRequest(() -> {
+            inTransaction(() -> assertEquals(7, database.find(Item.class, id).pieces));
+            locked.run(id, () -> database.find(Basket.class, id).total++);
+        });
+        inTransaction(() -> assertEquals(13, database.find(Basket.class, id).total));
+    }
+
+    @Test
+    void valuesThatTheDatabaseRoundsOrThatLackEqualsAreNoConflict() {
+        inRequest(() -> {
+            Wallet early = wallet();
+            for (int i = 0; i < 3; i++) {
+                early.cents++;
+                locked.run(id, () -> {
+                    early.changed = Instant.ofEpochSecond(early.cents, 123_456_789);
+                    early.fee = new BigDecimal(early.cents + ".005");
+                    early.sponsor = database.getReference(Wallet.class, id + 1);
+                    early.motto = new MottoConverter().convertToEntityAttribute("save");
+                    early.audit = audit();
+                    early.history.add(audit());
+                });
+            }
+        });
+        assertCents(3);
+    }
+
+    @Test
+    void everyKindOfAttributeIsCompared() {
+        Supplier<Box> box = () -> database.find(Box.class, new SeatId(id, 1));
+        inTransaction(() -> {
+            Box created = new Box();
+            created.hall = id;
+            created.place = 1;
+            database.persist(created);
+        });
+        List<Runnable> changes = List.of(
+                () -> box.get().weekday = DayOfWeek.FRIDAY,
+                () -> box.get().settings = Map.of("light", "off"),
+                () -> {
+                    box.get().extras.label = "royal";
+                    box.get().extras.options.add("wine");
+                },
+                () -> box.get().audit = audit(),
+                () -> box.get().audit.auditor = wallet(),
+                () -> box.get().payer = wallet(),
+                () -> box.get().sponsor = wallet(),
+                () -> box.get().guest = wallet(),
+                () -> {
+                    Ticket ticket = new Ticket();
+                    ticket.code = new Code(id, 1);
+                    database.persist(ticket);
+                    box.get().ticket = ticket;
+                    box.get().sold.add(ticket);
+                });
+        for (Runnable change : changes) {
+            assertRefused(() -> inTransaction(() -> {
+                box.get().visits++;
+                Hibernate.initialize(box.get().extras.options);
+                previousHolder(wallet -> change.run());
+                locked.run(id, () -> {});
+            }));
+            inTransaction(() -> {
+                List.of(box.get().extras.options, box.get().sold).forEach(Hibernate::initialize);
+                box.get().visits++;
+                locked.run(id, () -> {});
+            });
+        }
+        inTransaction(() -> assertEquals(changes.size(), box.get().visits));
+    }
+
+    @Test
+    void aBatchReadsEachRowABoundedNumberOfTimesAndLosesNothing() {
+        inTransaction(() -> LongStream.range(id + 2, id + 200).forEach(this::open));
+        Runnable load = () -> database.createQuery("from wallet where id >= " + id, Wallet.class)
+                .getResultList();
+        inTransaction(() -> {
+            load.run();
+            previousHolder(wallet -> wallet.cents += 10);
+            statements.set(0);
+            LongStream.range(id, id + 200)
+                    .forEach(key -> locked.run(key, () -> database.find(Wallet.class, key).cents++));
+        });
+        assertTrue(statements.get() < 4 * 200, statements::toString);
+        assertCents(11);
+
+        // No argument names the entity, so it isn't refreshed.
+        assertRefused(() -> inTransaction(() -> {
+            load.run();
+            previousHolder(wallet -> wallet.cents += 10);
+            locked.run(id + 1, () -> wallet().cents++);
+        }));
+        assertCents(21);
+    }
+
+    @Test
+    void aMethodPaysNothingIfItsEntityManagerBeginsUnderTheLock() {
+        statements.set(0);
+        locked.run(id, () -> {
+            wallet().cents++;
+            locked.run(id, () -> wallet().cents++);
+        });
+        assertEquals(2, statements.get(), "a select and an update");
+        inTransaction(() -> {
+            wallet();
+            statements.set(0);
+            locked.runAlone(id, () -> wallet().cents++);
+        });
+        assertEquals(2, statements.get());
+    }
+
+    @Test
+    void aWriteAfterTheReleaseIsNotChecked() {
+        inRequest(() -> {
+            Wallet early = wallet();
+            LongStream.range(id + 2, id + 100).forEach(key -> inTransaction(() -> open(key)));
+            locked.run(id, () -> {});
+            previousHolder(wallet -> wallet.cents = 10);
+            inTransaction(() -> early.cents = 1);
+        });
+        assertCents(1);
+    }
+}
