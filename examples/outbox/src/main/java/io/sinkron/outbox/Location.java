@@ -64,6 +64,11 @@ record Location(String url, String server, String table, String description) {
         return other != null && table.equals(other.table) && (url.equals(other.url) || server.equals(other.server));
     }
 
+    /** False if PostgreSQL has found no table. There, a query of a missing table would abort the transaction. */
+    boolean mayHaveTables() {
+        return !table.endsWith("/null");
+    }
+
     static boolean isMissingTable(SQLException failure) {
         return MISSING_TABLE.contains(String.valueOf(failure.getSQLState()));
     }

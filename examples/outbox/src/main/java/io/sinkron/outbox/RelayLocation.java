@@ -1,6 +1,8 @@
 package io.sinkron.outbox;
 
+import io.sinkron.runtime.SystemPlatform;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,9 +19,15 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class RelayLocation {
     private static final Set<RelayLocation> RUNNING = ConcurrentHashMap.newKeySet();
+    private static final Duration START_WAIT = Duration.ofSeconds(5);
 
     private final AtomicReference<@Nullable CompletableFuture<Boolean>> request = new AtomicReference<>();
+    private final CompletableFuture<Boolean> hasTried = new CompletableFuture<>();
     private volatile @Nullable Location last;
+
+    /** Unlike {@link #last}, this is set only if the table exists. */
+    private volatile @Nullable Location read;
+
     private boolean hasStopped;
 
     /**
@@ -38,6 +46,27 @@ final class RelayLocation {
                 action.run();
             }
         });
+    }
+
+    /**
+     * Returns whether a relay of this process has read the given outbox. It waits for relays that have only just
+     * started, but not for long, because they may need the caller's connection.
+     */
+    static boolean isReadOnceStarted(Location written) {
+        return RUNNING.stream().anyMatch(relay -> {
+            if (!SystemPlatform.shared().awaitUninterruptibly(relay.hasTried, START_WAIT.toNanos())) {
+                relay.hasTried.complete(true);
+            }
+            return written.isSameOutbox(relay.read);
+        });
+    }
+
+    /** Notes that the relay has tried to read its table, and where it has found it. A failure keeps the last location. */
+    void tried(@Nullable Location found) {
+        if (found != null) {
+            read = found;
+        }
+        hasTried.complete(true);
     }
 
     private static boolean isRead(Location written) {
@@ -60,6 +89,7 @@ final class RelayLocation {
     synchronized void stop() {
         hasStopped = true;
         RUNNING.remove(this);
+        tried(null);
         ask().complete(true);
     }
 

@@ -8,6 +8,8 @@ import org.jspecify.annotations.NullMarked;
  * changes, and a relay sends it afterwards. The starter provides this bean and runs the relay if the application has
  * the dependency {@code io.sinkron:sinkron-outbox} and a JDBC or JPA transaction manager.
  *
+ * <p>{@link QueueSender} writes to the outbox too, but sends by itself where it can't. This bean refuses instead.
+ *
  * <pre>
  * &#64;Transactional
  * public void pay(String id) {

@@ -136,7 +136,7 @@ class AspectsTest {
             assertEquals(List.of("tea under orders", "tea under orders"), List.of(HANDLED.take(), HANDLED.take()));
             Apps.await(
                     "the relay has counted",
-                    () -> app.getBean(OutboxRelay.class).sent() == 1);
+                    () -> app.getBean(OutboxRelay.class).sent() == 2);
             Apps.await("the job has run", () -> CALLS.contains("the job"));
 
             Shop shop = app.getBean(Shop.class);

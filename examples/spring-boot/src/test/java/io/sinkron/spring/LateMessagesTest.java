@@ -1,13 +1,14 @@
 package io.sinkron.spring;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;
-import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.FullBudget;
 import io.sinkron.NodeId;
@@ -23,22 +24,29 @@ import io.sinkron.transport.inmemory.TestCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.support.TransactionTemplate;
 
-/** Committed messages that take longer than their threads wait, and the transactions that come after them. */
+/** Committed messages that the cluster doesn't take at once, and the transactions that come after them. */
 @Tag("slow")
 @Timeout(120)
 class LateMessagesTest {
     private final TestCluster cluster = TestCluster.start(1);
     private final Sinkron client = cluster.addClient("shop");
     private final ConfigurableApplicationContext app = Apps.start(client);
-    private final QueueSender sender = app.getBean(QueueSender.class);
+    private QueueSender sender = app.getBean(QueueSender.class);
     private final MessageQueue<String> orders = cluster.node("n1").queue("orders", Codec.utf8());
     private final Logs logs = new Logs();
 
@@ -57,12 +65,32 @@ class LateMessagesTest {
         inTransaction(() -> sender.send("orders", value));
     }
 
-    /** Commits a transaction whose sends were accepted just before an outage. */
-    private void commitDuringAnOutage(List<String> values) {
-        inTransaction(() -> {
-            values.forEach(value -> sender.send("orders", value));
-            cutOff();
-        });
+    private CompletableFuture<?> inThread(Runnable work) {
+        return CompletableFuture.runAsync(work, task -> new Thread(task).start());
+    }
+
+    /** Replaces the sender with one that gives up sooner. */
+    private void usePatience(Duration patience) {
+        var admission =
+                new SendAdmission(client, app.getBean(SinkronProperties.class), app.getBean(VolatileQueues.class));
+        sender = new TransactionalSender(client, app.getBean(Codecs.class), admission, app, patience);
+    }
+
+    private void fillQueue() {
+        orders.configure(QueueSettings.defaults().maxLength(1));
+        commit("first");
+    }
+
+    private void awaitRetry() {
+        Apps.await(
+                "the message is retried", () -> !logs.with("WARN", "is retried").isEmpty());
+    }
+
+    private static List<String> valuesOf(UnsentMessagesException failure) {
+        return failure.unsent().stream()
+                .map(each ->
+                        each.queue() + " " + new String(each.message().value().array(), UTF_8))
+                .toList();
     }
 
     private void assertRefused(String reason) {
@@ -80,15 +108,24 @@ class LateMessagesTest {
         assertEquals(
                 values,
                 orders.receive(100, Duration.ZERO).stream().map(Delivery::value).toList());
-        assertEquals(List.of(), logs.with("may be lost"));
     }
 
     @Test
-    void aMessageOutlastsALongOverloadAndAnInterruptAndIsNotOvertaken() {
-        Thread.currentThread().interrupt();
-        FullBudget.during(client, () -> commit("placed"));
-        assertTrue(Thread.interrupted());
-        sender.send("orders", "paid");
+    void aMessageOutlastsAnOverloadAndAnInterrupt() {
+        commit("placed");
+        CompletableFuture<Boolean> full = new CompletableFuture<>();
+        CompletableFuture<?> committed = inThread(() -> {
+            full.join();
+            Thread.currentThread().interrupt();
+            commit("paid");
+            assertTrue(Thread.interrupted());
+        });
+        FullBudget.during(client, () -> {
+            long before = client.metrics().overloaded();
+            full.complete(true);
+            Apps.await("the send is repeated", () -> client.metrics().overloaded() >= before + 3);
+        });
+        committed.join();
         assertStored(List.of("placed", "paid"));
     }
 
@@ -96,43 +133,96 @@ class LateMessagesTest {
     void committedMessagesOutlastAnOutageInOrderAndLaterTransactionsRollBack() {
         List<String> values = IntStream.range(0, 50).mapToObj(i -> "m" + i).toList();
         orders.configure(QueueSettings.defaults());
-        commitDuringAnOutage(values);
+        CompletableFuture<?> committed = inThread(() -> inTransaction(() -> {
+            values.forEach(value -> sender.send("orders", value));
+            cutOff();
+        }));
+        Apps.await("the queues are away", () -> !client.cluster().isReady(ServiceKind.QUEUES));
+        // The sender reuses its last answer about the readiness for 20 ms.
+        LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
         IntStream.range(0, 100).forEach(i -> assertRefused("not ready"));
+        assertFalse(committed.isDone());
         cluster.heal();
-        Apps.await("all are stored", () -> orders.stats().ready() == values.size());
+        committed.join();
         assertStored(values);
     }
 
     @Test
-    void aFullQueueDelaysOneMessageAndRefusesTheNextTransactions() {
-        orders.configure(QueueSettings.defaults().maxLength(1));
-        commit("first");
-        commit("second");
+    void aFullQueueFailsTheCallerWithItsMessagesAndRefusesTheNextTransactions() {
+        usePatience(Duration.ofSeconds(7));
+        fillQueue();
+        var failure = assertThrows(
+                UnsentMessagesException.class,
+                () -> inTransaction(() -> {
+                    sender.send("orders", "second");
+                    sender.send("mails", "another queue is not affected");
+                    sender.send("orders", "third");
+                }));
+        assertEquals(List.of("orders second", "orders third"), valuesOf(failure));
+        assertInstanceOf(QueueFullException.class, failure.getCause());
+        assertEquals(1, logs.with("ERROR", "has committed", "'orders'").size(), logs::toString);
+        assertEquals(1, client.queue("mails", Codec.utf8()).stats().ready());
         assertRefused("has not accepted the earlier messages");
-        assertThrows(UnavailableException.class, () -> sender.send("orders", "refused"));
-        inTransaction(() -> sender.send("mails", "another queue is not affected"));
-        assertEquals(1, logs.with("WARN", "'orders'", "is full").size(), logs::toString);
+        LockSupport.parkNanos(Duration.ofMillis(1_500).toNanos());
+        assertRefused("has not accepted the earlier messages");
 
         orders.configure(QueueSettings.defaults());
-        Apps.await("the second is stored", () -> orders.stats().ready() == 2);
-        assertStored(List.of("first", "second"));
+        inTransaction(() -> failure.unsent().forEach(each -> sender.send(each.queue(), each.message())));
+        assertStored(List.of("first", "second", "third"));
     }
 
     @Test
-    void aSendWaitsForABacklogThatMovesSlowly() throws InterruptedException {
+    void theCallerWaitsForAsLongAsItsSendsMakeProgress() throws InterruptedException {
+        usePatience(Duration.ofSeconds(4));
         orders.configure(QueueSettings.defaults().maxLength(1));
-        inTransaction(() -> IntStream.range(0, 7).forEach(i -> sender.send("orders", "m" + i)));
-        CompletableFuture<?> last = Apps.inThread(() -> {
-            commit("m7");
-            return true;
-        });
-        for (int i = 0; i < 8; i++) {
+        CompletableFuture<?> committed =
+                inThread(() -> inTransaction(() -> IntStream.range(0, 7).forEach(i -> sender.send("orders", "m" + i))));
+        for (int i = 0; i < 7; i++) {
             Delivery<String> next = orders.receive(1, Duration.ofSeconds(30)).get(0);
             assertEquals("m" + i, next.value());
+            Thread.sleep(700);
             next.ack();
-            Thread.sleep(1_200);
         }
-        last.join();
+        committed.join();
+    }
+
+    @EnableScheduling
+    static class Workers {
+        static volatile Runnable work;
+
+        @QueueListener("tasks")
+        public void listen(String task) {
+            work.run();
+        }
+
+        @RunOnce("nightly")
+        @Scheduled(cron = "0 0 0 * * *")
+        public void job() {
+            work.run();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aListenerAndAJobKeepSendingUntilTheApplicationStops(boolean isListener) {
+        usePatience(Duration.ofMillis(1));
+        orders.configure(QueueSettings.defaults().maxLength(1));
+        orders.send("first");
+        CompletableFuture<UnsentMessagesException> failure = new CompletableFuture<>();
+        Workers.work = () -> failure.complete(assertThrows(
+                UnsentMessagesException.class,
+                () -> inTransaction(() -> List.of("second", "third").forEach(value -> sender.send("orders", value)))));
+        try (var workers = Apps.start(client, Workers.class)) {
+            CompletableFuture<?> started =
+                    inThread(isListener ? () -> sender.send("tasks", "task") : workers.getBean(Workers.class)::job);
+            awaitRetry();
+            orders.configure(QueueSettings.defaults().maxLength(2));
+            Apps.await("the second is stored", () -> orders.stats().ready() == 2);
+            assertFalse(failure.isDone());
+            app.close();
+            assertEquals(List.of("orders third"), valuesOf(failure.join()));
+            started.join();
+        }
     }
 
     @Test
@@ -154,29 +244,27 @@ class LateMessagesTest {
     @Test
     void aMessageWhoseAnswerIsLostIsStoredOnce() {
         commit("placed");
-        MessageQueue<Bytes> queue = client.queue("orders", Codec.sharedBytes());
-        CallOptions brief = CallOptions.DEFAULT.within(Duration.ofMillis(500));
-        CommittedSend send = new CommittedSend(
-                queue, Message.of(Bytes.utf8("paid")), brief, CompletableFuture.completedFuture(null));
-        cluster.network().cut(NodeId.of("n1"), NodeId.of("shop"));
-        send.runInBackground();
-        Apps.await("the attempt has failed", () -> !logs.with("is retried").isEmpty());
+        CompletableFuture<?> committed = inThread(() -> inTransaction(() -> {
+            sender.send("orders", "paid");
+            cluster.network().cut(NodeId.of("n1"), NodeId.of("shop"));
+        }));
+        Apps.await("the client has noticed", () -> !client.cluster().isReady(ServiceKind.QUEUES));
         cluster.heal();
-        send.ended.join();
+        committed.join();
         assertStored(List.of("placed", "paid"));
     }
 
     @Test
     void aMessageThatCanNeverBeStoredIsReportedAndNotRetried() {
-        CommittedSend send = new CommittedSend(
-                client.queue("orders", Codec.sharedBytes()),
-                Message.of(Bytes.wrap(new byte[9 << 20])),
-                CommittedSend.ATTEMPT,
-                CompletableFuture.completedFuture(null));
-        send.runInBackground();
-        send.ended.join();
-        Apps.await("the report", () -> !logs.with("may be lost").isEmpty());
+        var admission =
+                new SendAdmission(client, app.getBean(SinkronProperties.class), app.getBean(VolatileQueues.class));
+        CommittedSends sends = new CommittedSends(admission, Apps.PATIENCE, () -> true);
+        MessageQueue<Bytes> queue = client.queue("orders", Codec.sharedBytes());
+        sends.add(queue, Message.of(Bytes.wrap(new byte[9 << 20])));
+        sends.add(queue, Message.of(Bytes.utf8("small")));
+        assertEquals(1, sends.run().unsent().size());
         assertEquals(List.of(), logs.with("is retried"));
+        assertStored(List.of("small"));
     }
 
     @Test
@@ -200,18 +288,31 @@ class LateMessagesTest {
     }
 
     @Test
-    void theShutdownWaitsForALateMessage() {
-        FullBudget.during(client, () -> commit("placed"));
-        app.close();
-        assertStored(List.of("placed"));
+    void theShutdownWaitsForACallerThatIsSending() {
+        fillQueue();
+        CompletableFuture<?> committed = inThread(() -> commit("second"));
+        awaitRetry();
+        CompletableFuture<?> closed = inThread(app::close);
+        assertThrows(TimeoutException.class, () -> closed.get(1, TimeUnit.SECONDS));
+        orders.configure(QueueSettings.defaults());
+        closed.join();
+        committed.join();
+        assertStored(List.of("first", "second"));
     }
 
     @Test
-    void eachMessageThatIsLeftAtTheShutdownIsReportedOnce() {
-        commitDuringAnOutage(List.of("placed", "paid", "shipped"));
-        app.close();
-        assertEquals(3, logs.with("ERROR", "'orders' may be lost", "stopping").size(), logs::toString);
-        client.halt();
-        assertEquals(3, logs.with("may be lost").size(), logs::toString);
+    void anOutageOrAStoppedNodeFailsTheCallerWithAllItsMessages() {
+        usePatience(Duration.ofMillis(500));
+        for (Runnable end : List.<Runnable>of(this::cutOff, client::halt)) {
+            cluster.heal();
+            client.awaitReady(Apps.PATIENCE);
+            var failure = assertThrows(
+                    UnsentMessagesException.class,
+                    () -> inTransaction(() -> {
+                        List.of("placed", "paid").forEach(value -> sender.send("orders", value));
+                        end.run();
+                    }));
+            assertEquals(List.of("orders placed", "orders paid"), valuesOf(failure));
+        }
     }
 }

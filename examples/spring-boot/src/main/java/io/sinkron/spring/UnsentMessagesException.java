@@ -1,0 +1,48 @@
+package io.sinkron.spring;
+
+import io.sinkron.Bytes;
+import io.sinkron.queue.Message;
+import java.util.List;
+import org.jspecify.annotations.NullMarked;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Thrown by a commit when <b>the transaction has committed</b>, but the cluster has not confirmed all messages of its
+ * {@link QueueSender}. Don't repeat the transaction. Keep the {@linkplain #unsent messages}, and send them later:
+ *
+ * <pre>{@code
+ * failure.unsent().forEach(each -> sender.send(each.queue(), each.message()));
+ * }</pre>
+ *
+ * If the cluster was unreachable, it may have stored the first unsent message of each queue. A deduplication id makes
+ * it safe to send that message again. A transaction that writes to the outbox never throws this exception.
+ */
+@NullMarked
+public final class UnsentMessagesException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    private final transient @Nullable List<Unsent> unsent;
+
+    /**
+     * A message that the cluster has not confirmed.
+     *
+     * @param queue the queue's name
+     * @param message the encoded content and its options
+     */
+    public record Unsent(String queue, Message<Bytes> message) {}
+
+    UnsentMessagesException(List<Unsent> unsent, @Nullable Throwable lastFailure) {
+        super(
+                "The transaction has committed, but " + unsent.size() + " of its messages were not sent, the first to"
+                        + " the queue '" + unsent.getFirst().queue() + "': "
+                        + (lastFailure == null ? "the cluster has not answered" : lastFailure.getMessage())
+                        + ". Don't repeat the transaction; send these messages again. The outbox prevents this failure",
+                lastFailure);
+        this.unsent = List.copyOf(unsent);
+    }
+
+    /** {@return the messages in the order of their sends; empty if this exception was serialized} */
+    public List<Unsent> unsent() {
+        return unsent == null ? List.of() : unsent;
+    }
+}
