@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
  * Compares Spring's caches with a real database. Two or three instances run {@linkplain RandomRequest random requests}
  * in a seeded {@linkplain Interleaving order}. Whenever all requests have ended, each instance must read the database's
  * row from the cache of rows, and a value that the {@link KeptHistory} admits from the cache with {@code keep-loaded}.
+ * A tally that is incremented under {@link WithLock} must count each committed increment.
  *
  * <p>{@code -Dsinkron.seed=N} runs one seed. The threads are real, so it may take a few runs to fail again.
  */
@@ -43,6 +44,7 @@ class RandomDatabaseTest {
     private static final int SEEDS_PER_OUTAGE = 75;
 
     private static final int SEEDS_PER_FULL_CLUSTER = 25;
+    private static final int SEEDS_PER_LOCKS = 4;
 
     private final List<String> wrong = new ArrayList<>();
     private int reads;
@@ -58,13 +60,15 @@ class RandomDatabaseTest {
         SAVEPOINTS,
         OPEN_IN_VIEW,
         OUTAGE,
-        FULL_CLUSTER
+        FULL_CLUSTER,
+        LOCKS
     }
 
     /**
      * What the requests of one seed share.
      *
      * @param writers the request or transaction that has claimed each row
+     * @param increments how many locked increments of each tally have committed
      * @param failures the exceptions that no request should get
      */
     record Run(
@@ -75,6 +79,7 @@ class RandomDatabaseTest {
             Map<String, Object> writers,
             KeptHistory kept,
             AtomicLong values,
+            Map<String, Long> increments,
             List<RuntimeException> failures) {
         boolean has(Habit habit) {
             return habits.contains(habit);
@@ -130,6 +135,9 @@ class RandomDatabaseTest {
         if (hasOutage || isFull) {
             habits.add(hasOutage ? Habit.OUTAGE : Habit.FULL_CLUSTER);
         }
+        if (Math.floorMod(seed, SEEDS_PER_LOCKS) == 0) {
+            habits.add(Habit.LOCKS);
+        }
         return habits;
     }
 
@@ -145,9 +153,11 @@ class RandomDatabaseTest {
                 new ConcurrentHashMap<>(),
                 new KeptHistory(),
                 new AtomicLong(),
+                new ConcurrentHashMap<>(),
                 new CopyOnWriteArrayList<>());
         database.steps = run.steps;
         run.keys.forEach(key -> database.sql.update("INSERT INTO article (id, cents) VALUES (?, 0)", key));
+        run.keys.forEach(key -> database.sql.update("INSERT INTO tally (id, total) VALUES (?, 0)", key));
         List<Instance> instances = random.ints(0, CacheRoute.values().length)
                 .distinct()
                 .mapToObj(route -> database.instance(CacheRoute.values()[route]))
@@ -198,6 +208,11 @@ class RandomDatabaseTest {
     }
 
     private Stream<String> faults(Run run, Instance at, String key) {
+        long total = run.database.sql.queryForObject("SELECT total FROM tally WHERE id = ?", Long.class, key);
+        long increments = run.increments.getOrDefault(key, 0L);
+        if (total != increments) {
+            return Stream.of("the tally " + key + " is " + total + " after " + increments + " locked increments");
+        }
         Long row = run.row(key);
         try {
             reads++;

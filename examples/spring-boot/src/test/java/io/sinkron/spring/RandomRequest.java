@@ -1,15 +1,20 @@
 package io.sinkron.spring;
 
 import io.sinkron.SinkronException;
+import io.sinkron.lock.LockTimeoutException;
 import io.sinkron.spring.KeptHistory.Change;
 import io.sinkron.spring.RandomDatabaseTest.Habit;
 import io.sinkron.spring.RandomDatabaseTest.Run;
 import io.sinkron.spring.SharedDatabase.Article;
 import io.sinkron.spring.SharedDatabase.Instance;
+import io.sinkron.spring.SharedDatabase.Tallies;
+import io.sinkron.spring.SharedDatabase.Tally;
 import jakarta.persistence.EntityManager;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -35,6 +40,9 @@ final class RandomRequest implements Runnable {
             new Action(Habit.PUTS, RandomRequest::put),
             new Action(Habit.EVICTIONS, RandomRequest::evict),
             new Action(Habit.ONLY_COPIES, RandomRequest::useKept),
+            new Action(Habit.LOCKS, RandomRequest::readTally),
+            new Action(Habit.LOCKS, RandomRequest::increment),
+            new Action(Habit.LOCKS, RandomRequest::increment),
             new Action(Habit.TRANSACTIONS, RandomRequest::inNewTransaction),
             new Action(Habit.SAVEPOINTS, RandomRequest::atSavepoint));
 
@@ -45,6 +53,9 @@ final class RandomRequest implements Runnable {
     private final boolean isInView;
     private final boolean usesJpa;
     private final EntityManager entities;
+
+    /** The open transaction of this request that has incremented each tally. */
+    private final Map<String, Scope> incrementers = new HashMap<>();
 
     private Scope transaction;
     private int depth;
@@ -196,6 +207,7 @@ final class RandomRequest implements Runnable {
         } finally {
             transaction = outer;
             sourceBegan = outerBegan;
+            incrementers.values().removeIf(own::equals);
             run.writers().values().removeIf(own::equals);
             int ended = steps.note("has ended its transaction");
             for (Change change : own.hasCommitted ? own.changes : List.<Change>of()) {
@@ -224,6 +236,36 @@ final class RandomRequest implements Runnable {
             }
         });
         depth--;
+    }
+
+    // Locked increments
+
+    private void readTally(String key) {
+        steps.hold("has read the tally " + key + " = " + entities.find(Tally.class, key).total);
+    }
+
+    private void increment(String key) {
+        // An inner transaction would re-enter the outer one's lock, and then wait for its row.
+        if (!usesJpa || (transaction != null && incrementers.computeIfAbsent(key, _ -> transaction) != transaction)) {
+            return;
+        }
+        if (random.nextBoolean()) {
+            readTally(key);
+        }
+        Runnable work = () -> template().executeWithoutResult(_ -> {
+            steps.hold("increments the tally " + key + " from " + entities.find(Tally.class, key).total++);
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void afterCompletion(int status) {
+                    run.increments().merge(key, status == STATUS_COMMITTED ? 1L : 0L, Long::sum);
+                }
+            });
+        });
+        try {
+            at.app().getBean(Tallies.class).locked(key, work);
+        } catch (LockTimeoutException _) {
+            steps.note("finds the tally " + key + " locked");
+        }
     }
 
     // The cache of rows

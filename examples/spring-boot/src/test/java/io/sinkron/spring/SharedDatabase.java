@@ -66,6 +66,23 @@ final class SharedDatabase implements AutoCloseable {
         public Long cents;
     }
 
+    /** A row that only locked methods change. */
+    @Entity(name = "tally")
+    public static class Tally {
+        @Id
+        public String id;
+
+        public long total;
+    }
+
+    static class Tallies {
+        /** Doesn't wait, because the holder may be held until this request's step has ended. */
+        @WithLock(value = "'tally/' + #p0", maxWait = "0")
+        public void locked(String key, Runnable work) {
+            work.run();
+        }
+    }
+
     record Instance(CacheRoute route, String node, ConfigurableApplicationContext app) {
         Shop shop() {
             return app.getBean(Shop.class);
@@ -112,7 +129,7 @@ final class SharedDatabase implements AutoCloseable {
         LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
         factory.setDataSource(source);
         factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
-        factory.setManagedTypes(PersistenceManagedTypes.of(Article.class.getName()));
+        factory.setManagedTypes(PersistenceManagedTypes.of(Article.class.getName(), Tally.class.getName()));
         factory.setJpaPropertyMap(Map.of("hibernate.hbm2ddl.auto", "create"));
         return factory;
     }
@@ -148,6 +165,7 @@ final class SharedDatabase implements AutoCloseable {
                 route.start(
                         nodes.get(node),
                         parts,
+                        Tallies.class,
                         "sinkron.required=" + (route.ordinal() % 2 == 0),
                         "sinkron.caches.kept.keep-loaded=true"));
     }
