@@ -98,12 +98,14 @@ public final class CurrentLock {
     }
 
     static boolean isInJob() {
-        return innermost() instanceof CurrentLock current && current.handle instanceof JobLock;
+        CurrentLock current = innermost();
+        return current != null && current.handle instanceof JobLock;
     }
 
     /** Whether a grant is no newer than the current lock, and so has only re-entered locks that were held before. */
     static boolean includes(LockHandle grant) {
-        return innermost() instanceof CurrentLock current && grant.fencingToken() <= current.handle.fencingToken();
+        CurrentLock current = innermost();
+        return current != null && grant.fencingToken() <= current.handle.fencingToken();
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.sinkron.spring;
 
 import io.sinkron.Codec;
+import io.sinkron.spring.support.InvalidSetupException;
 import java.lang.reflect.Type;
 import java.util.List;
 import org.jspecify.annotations.NullMarked;
@@ -40,7 +41,7 @@ class LazyCodecs implements Codecs {
     void checkMapper() {
         List<String> old = beansOf(OLD_MAPPER);
         if (!old.isEmpty() && beansOf(MAPPER).stream().allMatch(BOOTS_MAPPER::equals)) {
-            throw new IllegalStateException("The bean '" + old.getFirst() + "' is a mapper of Jackson 2, but Sinkron"
+            throw new InvalidSetupException("The bean '" + old.getFirst() + "' is a mapper of Jackson 2, but Sinkron"
                     + " uses Jackson 3, and would ignore its settings. Define a " + MAPPER
                     + " bean with the settings that your messages and cache values need, or a Codecs bean");
         }

@@ -32,13 +32,16 @@ final class StartFailureAnalyzer extends AbstractFailureAnalyzer<Throwable> {
 
     @Override
     protected @Nullable FailureAnalysis analyze(Throwable failure, Throwable same) {
-        if (findCause(failure, InvalidSetupException.class) instanceof InvalidSetupException refusal) {
+        InvalidSetupException refusal = findCause(failure, InvalidSetupException.class);
+        if (refusal != null) {
             String[] parts = BEFORE_CURE.split(String.valueOf(refusal.getMessage()), 2);
             String action = parts.length == 2 ? parts[1] : "correct this, and start the application again";
             return new FailureAnalysis(parts[0], StringUtils.capitalize(action), refusal);
         }
-        if (findCause(failure, NoSuchBeanDefinitionException.class) instanceof NoSuchBeanDefinitionException missing
-                && missing.getBeanType() instanceof Class<?> type
+        NoSuchBeanDefinitionException missing = findCause(failure, NoSuchBeanDefinitionException.class);
+        Class<?> type = missing == null ? null : missing.getBeanType();
+        if (missing != null
+                && type != null
                 && type.getName().startsWith("io.sinkron.")
                 && environment != null
                 && "false".equalsIgnoreCase(environment.getProperty("sinkron.enabled"))) {

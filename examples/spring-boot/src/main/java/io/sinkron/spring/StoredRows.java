@@ -251,7 +251,9 @@ final class StoredRows implements AutoCloseable {
         if (stored instanceof BigDecimal column && loaded instanceof BigDecimal field) {
             return column.scale() > 0 && column.equals(field.setScale(column.scale(), RoundingMode.HALF_UP));
         }
-        if (instantOf(stored) instanceof Instant column && instantOf(loaded) instanceof Instant field) {
+        Instant column = instantOf(stored);
+        Instant field = instantOf(loaded);
+        if (column != null && field != null) {
             long unitNanos =
                     column.getNano() == 0 ? 1_000_000_000 : column.getNano() % 1_000_000 == 0 ? 1_000_000 : 1_000;
             return Duration.between(column, field).abs().compareTo(Duration.ofNanos(unitNanos)) < 0;
