@@ -51,6 +51,9 @@ final class BatchingCounters<K> implements Counters<K> {
      */
     private static final int WRITE_BYTES = 2_048;
 
+    /** A nested continuation takes about three stack frames of {@link CompletableFuture}. */
+    private static final int MAX_FUTURE_FRAMES = 16;
+
     private final CacheParts<K, Long> parts;
     private final CacheWrites<K, Long> writes;
     private final Runnable checkWritable;
@@ -151,8 +154,20 @@ final class BatchingCounters<K> implements Counters<K> {
                         }
                     });
             // A refusal isn't charged to any limit, so it must not wait for the application's executor.
-            return call.end().isCompletedExceptionally() ? call.end() : call.future();
+            return call.end().isCompletedExceptionally() && !isDeepInContinuations() ? call.end() : call.future();
         });
+    }
+
+    /**
+     * Whether this thread runs many nested continuations. The continuation of a completed future runs at once, so one
+     * that retries a refusal would recurse until the stack overflows. Its refusal must go through the executor.
+     */
+    private static boolean isDeepInContinuations() {
+        return StackWalker.getInstance()
+                .walk(frames -> frames.filter(frame -> frame.getClassName().equals(CompletableFuture.class.getName()))
+                        .skip(MAX_FUTURE_FRAMES)
+                        .findAny()
+                        .isPresent());
     }
 
     @Override

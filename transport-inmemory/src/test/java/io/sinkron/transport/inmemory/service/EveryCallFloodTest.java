@@ -62,6 +62,7 @@ class EveryCallFloodTest {
     private static final long BUDGET_BYTES = 64 << 10;
     private static final int ROUNDS = 2;
     private static final int CALLS_PER_ROUND = 24;
+    private static final int RETRIES = 40;
     private static final Duration WAIT = ofSeconds(1);
     private static final CallOptions BRIEF = CallOptions.DEFAULT.within(WAIT);
     private static final PutOptions PLAIN = PutOptions.DEFAULT;
@@ -303,6 +304,32 @@ class EveryCallFloodTest {
         assertInstanceOf(
                 Refusal.Overloaded.class,
                 assertInstanceOf(UnavailableException.class, ofKey).refusal());
+    }
+
+    /** A refusal that is complete when it is returned runs its continuation, and so the retry, on the same stack. */
+    @ParameterizedTest
+    @MethodSource("refusable")
+    void aRefusalCanBeRetriedInItsContinuation(String name) {
+        warmUp();
+        FullBudget.limit(node.sinkron, 0);
+        CompletableFuture<Integer> deepest = new CompletableFuture<>();
+        retry(name, RETRIES, 0, deepest);
+        int depth = node.await(deepest);
+        assertTrue(depth < RETRIES / 2, () -> depth + " of " + RETRIES + " retries were on one stack");
+    }
+
+    private void retry(String name, int left, int depth, CompletableFuture<Integer> deepest) {
+        int nested = StackWalker.getInstance().walk(frames -> (int)
+                frames.filter(frame -> frame.getMethodName().equals("retry")).count());
+        var _ = REFUSABLE.get(name).apply(this).whenComplete((result, failure) -> {
+            if (failure == null) {
+                deepest.completeExceptionally(new AssertionError("the call was not refused"));
+            } else if (left == 0) {
+                deepest.complete(depth);
+            } else {
+                retry(name, left - 1, Math.max(depth, nested), deepest);
+            }
+        });
     }
 
     /** Such calls wait for the node's session, or for their cache to open. */
