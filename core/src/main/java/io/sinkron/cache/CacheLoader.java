@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
  * Loads the absent keys of a {@link CoherentCache}, such as from a database. It is called once for all nodes, however many ask for a key at the same time. Runs on the cache's {@linkplain CacheConfig.Builder#executor executor}, where it may block. Thread-safe.
  *
  * <ul>
+ *   <li>A loaded value expires after an hour, unless the cache {@linkplain CacheConfig.Builder#timeToLive says otherwise}.
  *   <li>If the key is written while the loader runs, the written value stays. If it is removed, it is loaded again.
  *   <li>If only the time of the read ends, the load goes on, and its value is stored for later reads.
  *   <li>If the node closes while the loader runs, the value isn't stored, and another node can load the key at once.

@@ -37,6 +37,11 @@ record CacheParts<K, V>(
         return lines.platform().nanos();
     }
 
+    /** Returns the time to live of a loaded value, 0 for ever. Another node may have set {@code keepLoaded}. */
+    long loadedMillis() {
+        return (generation.keepsLoaded() ? config.timeToLive() : config.loadedTimeToLive()).toMillis();
+    }
+
     /** Returns an update of the library's own, with the cache's durability. */
     Update update(Bytes line, Updater updater) {
         return new Update(line, updater, lines.maxValueBytes(), config.durability(), Optional.empty());

@@ -46,6 +46,11 @@ abstract class EntryLines {
         return false;
     }
 
+    /** Whether any node has set the option {@code keepLoaded}, as of the generation that this node has read last. */
+    boolean keepsLoaded() {
+        return false;
+    }
+
     /** Returns the generation that this node has read last; 0 for none. */
     abstract long lastKnown();
 

@@ -6,15 +6,22 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
+import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.cache.CacheConfig;
+import io.sinkron.cache.CacheMismatchException;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.Counters;
+import io.sinkron.cache.PutOptions;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.LinkQuality;
 import java.time.Duration;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,6 +50,57 @@ class OwnEndTest {
                         .timeToLive(ofSeconds(ttlSeconds))
                         .maxIdle(ofSeconds(idleSeconds))
                         .build());
+    }
+
+    @Test
+    void loadedValuesLiveForAnHourUnlessTheCacheChooses() {
+        Map<String, UnaryOperator<CacheConfig.Builder<String, Long>>> choices = new TreeMap<>(Map.of(
+                "60 by default", options -> options,
+                "60 if idle", options -> options.maxIdle(Duration.ofDays(1)),
+                "5 as set", options -> options.timeToLive(Duration.ofMinutes(5)),
+                "0 as set", options -> options.timeToLive(Duration.ZERO),
+                "0 if refreshed", options -> options.refreshAfter(Duration.ofDays(1)),
+                "0 if kept", options -> options.keepLoaded(true)));
+        choices.forEach((name, choice) -> nodes.run(CLIENT, () -> {
+            CoherentCache<String, Long> cache =
+                    nodes.node(CLIENT).cache(choice.apply(loading(name)).build());
+            cache.putAsync("own", 1L, PutOptions.DEFAULT.asLoaded(), CallOptions.DEFAULT)
+                    .join();
+            long minutes = Long.parseLong(name.split(" ", -1)[0]);
+            assertEquals(List.of(minutes, minutes), List.of(minutesLeft(cache, "k"), minutesLeft(cache, "own")), name);
+        }));
+    }
+
+    @Test
+    void theOnlyCopyOfAValueDoesNotGetThatHour() {
+        nodes.run(
+                0,
+                () -> nodes.node(0)
+                        .cache(loading("kept").keepLoaded(true).build())
+                        .get("other"));
+        nodes.run(CLIENT, () -> {
+            assertEquals(0, minutesLeft(nodes.node(CLIENT).cache(loading("kept").build()), "k"));
+            CoherentCache<String, Long> cache =
+                    nodes.node(CLIENT).cache(loading("updated").build());
+            cache.merge("k", 1L, Long::sum);
+            assertEquals(0, minutesLeft(cache, "k"));
+            CacheConfig<String, Long> never = CacheConfig.builder("updated", Codec.utf8(), Codec.longs())
+                    .timeToLive(Duration.ZERO)
+                    .build();
+            assertThrows(CacheMismatchException.class, () -> nodes.node(CLIENT).cache(never));
+        });
+    }
+
+    private static CacheConfig.Builder<String, Long> loading(String name) {
+        return CacheConfig.builder(name, Codec.utf8(), Codec.longs()).loader(key -> 1L);
+    }
+
+    /** Returns 0 for an entry that never expires. */
+    private static long minutesLeft(CoherentCache<String, Long> cache, String key) {
+        long end = cache.getEntry(key).orElseThrow().expiresAtMillis();
+        cache.put("now", 0L, ofSeconds(1));
+        long now = cache.getEntry("now").orElseThrow().expiresAtMillis();
+        return end == 0 ? 0 : Math.round((end - now) / 60_000.0);
     }
 
     @ParameterizedTest
