@@ -45,7 +45,7 @@ class ClientWireTest {
             }
         }
         golden.check((name, bytes, level) -> {
-            int version = level == FeatureLevel.V7 ? ClientVersion.V5 : VERSION;
+            int version = VERSION - (FeatureLevel.HIGHEST - level);
             assertArrayEquals(bytes, wire.encode(wire.decode(ByteBuffer.wrap(bytes), version), version));
         });
     }
