@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *       budget if Redis has no limit. When they need room, the cache that has most of them loses its oldest ones.
  *   <li>Once other data takes about three quarters of the room, loaded values aren't kept. A reader then waits for
  *       no loader that is already running.
- *   <li>An update such as {@code merge} turns a loaded value into one that stays, as if it was put. {@link
+ *   <li>An update such as {@code merge} turns a loaded value into one that stays, unless the cache has a {@link CacheWriter}. {@link
  *       PutOptions#asLoaded} does the opposite for a value that you have loaded yourself.
  *   <li>After a failed {@linkplain CacheConfig.Builder#refreshAfter refresh}, the node logs a warning, and a read tries
  *       again a second later. A node runs up to 64 refreshes of a cache at once.

@@ -1,12 +1,17 @@
 package io.sinkron.cache;
 
 /**
- * Writes the changes of a {@link CoherentCache} to a store of the application, before they are answered. Runs on the cache's
+ * Writes the changes of a {@link CoherentCache} to a store of the application, before the cache gets them. Runs on the cache's
  * {@linkplain CacheConfig.Builder#executor executor} at the node that writes, where it may block. Thread-safe.
  *
- * <p>Calls for one key come from every node, and may overtake each other. Versions grow with every write of a key in the cache, so a store that keeps the
- * version beside the value and <em>ignores calls whose version isn't greater</em> ends with the cache's last value, whatever the order. The statement must also insert
- * a key that the store lacks. In PostgreSQL:
+ * <p>A write <em>claims</em> its key, calls the writer, and then publishes the value. Reads and other writes of the key
+ * wait meanwhile, so the writer must not use its own key in the cache. A claim lasts for the
+ * {@linkplain CacheConfig.Builder#writeTimeout writeTimeout} and two seconds, plus the {@code loadTimeout} if the write
+ * loads the key.
+ *
+ * <p>A writer can outlive its claim, and is then overtaken by the next one. Keep the version beside the value, and
+ * <em>ignore calls whose version isn't greater</em>. The statement must also insert a key that the store lacks. In
+ * PostgreSQL:
  *
  * <pre>{@code
  * INSERT INTO stock (id, pieces, version) VALUES (?, ?, ?)
@@ -15,34 +20,30 @@ package io.sinkron.cache;
  * }</pre>
  *
  * <p>For {@link #delete}, run the same statement with a null value. The row then keeps the version, so a delayed write
- * can't bring the key back. A call may be made more than once for one version, if a caller repeats a put under its
- * idempotency key.
+ * can't bring the key back. The version is that of the claim. It is not the entry's version, which
+ * {@link CoherentCache#put} returns and {@link CoherentCache#replaceIfVersion} compares.
  *
  * <p><b>Updates load first.</b> {@code merge}, {@code compute}, {@code putIfAbsent}, {@link Counters#add} and the like
  * continue from your store's value, so they call the cache's {@linkplain CacheConfig.Builder#loader loader} for an
  * absent key. Without a configured loader, they throw {@link IllegalArgumentException}.
  *
+ * <p><b>What the cache keeps.</b> A value counts as loaded if it replaces one that the configured loader has returned, or
+ * another such value. It can then expire or be evicted, and doesn't wait for the disk. A full cluster leaves it out, and
+ * the call succeeds. All other values stay, as do those with their own time to live and those of a cache with
+ * {@code keepLoaded}. They are {@link Durability#WRITE_THROUGH} by default, and a full cluster refuses them before the
+ * writer runs. Neither an eviction nor an expiry calls the writer.
+ *
  * <p><b>Failures and races.</b>
  *
  * <ul>
- *   <li>If the process dies between the cache and the writer, the cache has a value that your store lacks, until the key
- *       is written again or expires.
- *   <li>If a write ends with an unknown outcome, the writer gets the key's value as soon as the cluster answers again.
- *       While 10,000 keys wait for that, the cache refuses writes at this node. A node that closes logs such keys.
- *   <li>If the writer fails, the entry is removed unless it was written again. That also drops earlier writes of the key
- *       whose writers are still running, so an update may load your store's value without them.
- *   <li>If you repeat a failed update such as {@code merge} with its idempotency key, it isn't applied again if your
- *       store has its result.
- *   <li>If another call wrote the key before your repetition, the writer gets that newer value. If the entry was removed
- *       or has expired meanwhile, the repetition ends with {@link io.sinkron.IndeterminateException}: read the key.
- *       A repeated {@code put} or {@code replaceIfVersion} instead passes its own value and its first version again.
- *   <li>Loads wait while the writer deletes a key.
- *   <li>An entry is neither evicted nor expired while its writer runs. It is safe from eviction for the
- *       {@linkplain CacheConfig.Builder#writeTimeout writeTimeout} and two seconds. If it should expire sooner than that,
- *       it gets its real end when the writer has returned, with a new version and a second event for listeners. Neither
- *       an eviction nor an expiry calls the writer.
- *   <li>{@link CoherentCache#invalidateAll} doesn't wait for running writers. An update that follows it can load your
- *       store's value without their writes, and overwrite them.
+ *   <li>If the writer fails or its process dies, the next read loads the key. An old value that doesn't count as loaded
+ *       stays if there is no loader, or the loader returns null.
+ *   <li>A call can lose its claim to an expiry, {@link CoherentCache#invalidateAll}, an operator's removal or a failed
+ *       member. It then evicts the key, and ends with {@link io.sinkron.IndeterminateException}. If its process dies
+ *       before that eviction, an older value can stay until it expires or is written again. The same holds if your store
+ *       commits a write after the writer has thrown.
+ *   <li>If you repeat a failed call with its idempotency key, it takes effect once. If another write of the key has begun
+ *       in between, the repetition ends with {@link io.sinkron.IndeterminateException}: read the key.
  * </ul>
  *
  * @param <K> keys
@@ -54,7 +55,7 @@ public interface CacheWriter<K, V> {
      *
      * @param key the key
      * @param value the value, not null
-     * @param version of the write; greater than that of any earlier write of the key
+     * @param version greater than that of any earlier call for the key; not the version that the entry gets
      * @throws Exception the value is not known to be stored: the call ends with {@link WriterFailedException}, whose cause it is
      */
     void write(K key, V value, long version) throws Exception;
@@ -62,7 +63,7 @@ public interface CacheWriter<K, V> {
     /**
      * Removes a key, unless the store has this version or a greater one. Also called for keys that the cache hasn't got.
      *
-     * @param version of the removal
+     * @param version as in {@link #write}
      * @param key the key
      * @throws Exception the key is not known to be removed: the call ends with {@link WriterFailedException}, whose cause it is
      */

@@ -443,7 +443,7 @@ public interface CoherentCache<K, V> extends AutoCloseable {
     /**
      * Empties the cache at all nodes at one instant, whatever its size: a read that begins after this returns finds no entry from before. The cache's writer isn't told, so the
      * next reads load the keys anew. The entries' memory is freed within seconds, even in a full cluster. The cache's name takes a little room until {@link #destroy}.
-     * With a {@link CacheWriter}, call it only while no writes are open, or a later update can overwrite them.
+     * With a {@link CacheWriter}, the writes that are open meanwhile end with an unknown outcome.
      *
      * @throws UnsupportedOperationException for the cache without a name, {@link Sinkron#cache()}
      */

@@ -4,7 +4,7 @@ package io.sinkron.cache;
 public enum Durability {
     /** When a second node holds the value too; survives the loss of any one node. The usual default. */
     BACKED_UP,
-    /** When main memory has it. The default for {@link Counters}, and in a cache with a {@link CacheWriter}. */
+    /** When main memory has it. The default for {@link Counters}, and for the values that a cache with a {@link CacheWriter} can't load again. */
     WRITE_THROUGH,
     /**
      * At once; lost if this node dies or loses its lease before it is written back, which takes longer on a slow disk.

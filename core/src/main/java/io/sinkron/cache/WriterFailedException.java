@@ -6,8 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The writer of a cache failed or took too long; its exception, if there is one, is the cause. It is unknown whether
- * the application's store has the write. The cache undoes the write; {@link #isWithdrawn}
- * says whether it could.
+ * the application's store has the write. The cache doesn't get the value.
  */
 @SuppressWarnings("exports") // the annotations are for compilers, which ignore a missing one
 public final class WriterFailedException extends SinkronException {
@@ -28,7 +27,7 @@ public final class WriterFailedException extends SinkronException {
         initCause(cause);
     }
 
-    /** {@return whether the cache surely doesn't have the value any more; otherwise it may have it, until it expires or is removed} */
+    /** {@return whether the cache was left without the value} That is true of every failure that a cache reports. */
     public boolean isWithdrawn() {
         return isWithdrawn;
     }

@@ -67,6 +67,13 @@ class ClientWireTest {
     }
 
     @Test
+    void theClaimOfAWriterNeedsVersionSeven() {
+        Message message = new LoanMessage.Decided(1, 2, new Change.ForWriter(new Change.RemoveAndClaim(9), 3));
+        ByteBuffer bytes = ByteBuffer.wrap(wire.encode(message, ClientVersion.V7));
+        assertThrows(MalformedMessageException.class, () -> wire.decode(bytes, ClientVersion.V6));
+    }
+
+    @Test
     void otherBytesAreRefusedOrAreAMessage() throws Exception {
         new Fuzzer("clients' messages", new Golden("client-messages").samples())
                 .refusing(MalformedMessageException.class)

@@ -4,7 +4,6 @@ import io.sinkron.Bytes;
 import io.sinkron.common.CacheKeys;
 import io.sinkron.common.Timers;
 import io.sinkron.machine.cache.CacheRequest.Claim;
-import io.sinkron.machine.cache.CacheRequest.Updater.Change;
 import io.sinkron.machine.cache.PendingCalls.PendingCall;
 import io.sinkron.spi.MemoryValue;
 import java.util.HashMap;
@@ -254,7 +253,7 @@ final class Admission {
         } else if (call.request instanceof CacheRequest.Fulfil load) {
             return load.value();
         }
-        return call.run != null && call.run.change instanceof Change.Replace replace ? replace.value() : Bytes.EMPTY;
+        return call.run != null && call.run.change != null ? call.run.change.value() : Bytes.EMPTY;
     }
 
     /**

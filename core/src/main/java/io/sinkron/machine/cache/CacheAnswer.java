@@ -124,11 +124,11 @@ public sealed interface CacheAnswer extends Answer {
     record Outdated() implements CacheAnswer {}
 
     /**
-     * The first update with this idempotency key was taken back; this one was not performed.
+     * The first update with this idempotency key has no confirmed result; this one was not performed.
      *
      * @param version of the first update
-     * @param hash of the value that it wrote
-     * @param isOverwritten whether a later write had replaced that value, and may have built on it
+     * @param hash with which the first update described its effect
+     * @param isOverwritten whether a later write of the key has begun, and may have built on that effect
      */
     record TakenBack(long version, long hash, boolean isOverwritten) implements CacheAnswer {}
 

@@ -7,9 +7,9 @@ import io.sinkron.common.Arguments;
 import io.sinkron.logging.Log;
 import io.sinkron.machine.cache.CacheRequest.Update;
 import io.sinkron.machine.cache.CacheRequest.Updater;
+import io.sinkron.machine.cache.CacheRequest.Updater.Change;
 import io.sinkron.service.Operation;
 import java.util.Optional;
-import java.util.function.Supplier;
 
 /** The parts that all operations of one cache use. */
 record CacheParts<K, V>(
@@ -42,6 +42,27 @@ record CacheParts<K, V>(
         return (generation.keepsLoaded() ? config.timeToLive() : config.loadedTimeToLive()).toMillis();
     }
 
+    /** Returns the change that stores a value of the cache's own loader. */
+    Change.Replace loaded(Bytes encoded, long clusterMillis) {
+        EntryFormat.Stored stored = format.stored(encoded, true, loadedMillis(), clusterMillis);
+        return new Change.Replace(stored.bytes(), stored.lineMillis());
+    }
+
+    /** Whether a cache with a writer may drop a value, because its loader would return it again; false for no bytes. */
+    boolean isReloadable(Bytes stored) {
+        return !stored.isEmpty()
+                && config.loader().isPresent()
+                && !generation.keepsLoaded()
+                && EntryFormat.isReloadable(stored);
+    }
+
+    /** Returns the change that gives a value the end of a claim; see {@link EntryFormat#marked}. */
+    Change marked(Updater.Present value, long claimEndMillis) {
+        return format.marked(value.value(), claimEndMillis)
+                .<Change>map(bytes -> new Change.Replace(bytes, value.ttlMillis(), true))
+                .orElseGet(Change.Remove::new);
+    }
+
     /** Returns an update of the library's own, with the cache's durability. */
     Update update(Bytes line, Updater updater) {
         return new Update(line, updater, lines.maxValueBytes(), config.durability(), Optional.empty());
@@ -58,9 +79,9 @@ record CacheParts<K, V>(
         }
     }
 
-    /** Runs the function of a computed update of a key. */
-    <T> T computing(Bytes key, Supplier<T> function) {
-        return ScopedValue.where(COMPUTED, new Entry(config.name(), key)).call(function::get);
+    /** Runs the function of a computed update of a key, or the key's writer. */
+    <T, X extends Throwable> T computing(Bytes key, ScopedValue.CallableOp<T, X> function) throws X {
+        return ScopedValue.where(COMPUTED, new Entry(config.name(), key)).call(function);
     }
 
     /**
@@ -73,7 +94,7 @@ record CacheParts<K, V>(
             throw Arguments.bad(
                     "key",
                     "a compute function must not write or load its own key in the cache '" + config.name()
-                            + "'; return the new value instead");
+                            + "'; return the new value instead. A writer must not use its own key at all");
         }
     }
 }

@@ -83,12 +83,9 @@ public sealed interface CacheRefusal extends Refusal {
      * @param cache the cache's name
      * @param key the key, as text
      * @param version of the write
-     * @param isWithdrawn whether the cache is known not to have the value any more; otherwise it may have it,
-     *     until it expires or is removed
      * @param reason what the writer threw, or how long it took
      */
-    record WriterFailed(String cache, String key, long version, boolean isWithdrawn, String reason)
-            implements CacheRefusal {
+    record WriterFailed(String cache, String key, long version, String reason) implements CacheRefusal {
         @Override
         public String code() {
             return "writer-failed";
@@ -98,7 +95,7 @@ public sealed interface CacheRefusal extends Refusal {
         public String detail() {
             return "Writing version " + version + " of the key " + key + " of the cache '" + cache
                     + "' to its store failed: " + reason
-                    + (isWithdrawn ? "; the cache does not keep the value" : "; the cache may still have it");
+                    + "; the cache does not keep the value";
         }
 
         @Override

@@ -5,6 +5,7 @@ import io.sinkron.machine.cache.CacheAnswer.Updated;
 import io.sinkron.machine.cache.CacheAnswer.Value;
 import io.sinkron.machine.cache.CacheRequest.Updater;
 import io.sinkron.machine.cache.CacheRequest.Updater.Change;
+import io.sinkron.machine.cache.PutMarks;
 import io.sinkron.service.Operation;
 import io.sinkron.service.Refusals;
 import java.util.Set;
@@ -46,7 +47,9 @@ final class IdleRenewal<K, V> {
         if (!underWay.add(read.key())) {
             return CompletableFuture.completedFuture(read);
         }
-        Updater renewal = (present, clusterMillis) -> present.map(p ->
+        Updater renewal = (present, clusterMillis) -> present.filter(
+                        p -> PutMarks.claimEnd(read.key(), p.value()) <= clusterMillis)
+                .map(p ->
                         p.ttlMillis() == 0 ? 0 : parts.format().renewedMillis(p.value(), p.ttlMillis(), clusterMillis))
                 .filter(millis -> millis > 0)
                 .<Change>map(millis -> new Change.Replace(present.get().value(), millis))

@@ -19,8 +19,8 @@ import org.jspecify.annotations.NullMarked;
  * is the placeholder that makes other nodes wait while this one loads a key (see {@link CacheLoads}). A closing node
  * releases its claims, so that the other nodes needn't wait until they expire. Thread-safe.
  *
- * <p>The claim that a removal holds while the cache's writer runs is not tracked here. If it were released, another
- * node could load the value that the writer is about to delete.
+ * <p>A {@link WriterClaim} is not tracked here. If it were released, another node could load the value that the writer
+ * is about to change.
  */
 @NullMarked
 final class LoadClaims {

@@ -37,6 +37,12 @@ class GoldenCacheTest {
         entries.add("idle", stored(format(500), false));
         entries.add("loaded-with-time", stored(format(0), true));
         entries.add("idle-with-time", stored(format(500), true));
+        entries.add(
+                "claimed",
+                format(0)
+                        .marked(Bytes.wrap(stored(format(0), false)), 13_000)
+                        .orElseThrow()
+                        .array());
         entries.check((name, bytes, level) -> assertEquals("value", format(0).valueOf("k", Bytes.wrap(bytes))));
     }
 

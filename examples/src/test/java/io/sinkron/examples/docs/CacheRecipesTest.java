@@ -10,7 +10,6 @@ import io.sinkron.Codec;
 import io.sinkron.Manual;
 import io.sinkron.Postgres;
 import io.sinkron.Sinkron;
-import io.sinkron.UnavailableException;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CacheLoader;
 import io.sinkron.cache.CacheWriter;
@@ -231,9 +230,9 @@ class CacheRecipesTest {
         assertEquals(20, storedPieces());
     }
 
-    /** The entry alone exceeds the bound, so each read loads it, and no update finds it. */
+    /** The entry alone exceeds the bound, so each read and each update loads it. */
     @Test
-    void aSaleEndsIfTheCacheCannotKeepTheLoadedValue() throws Exception {
+    void aSaleIsMadeEvenIfTheCacheCannotKeepTheLoadedValue() throws Exception {
         database.execute("INSERT INTO stock (id, pieces) VALUES ('apples', 100)");
         Codec<Long> padded = Codec.of(
                 "padded",
@@ -241,7 +240,7 @@ class CacheRecipesTest {
                 bytes -> ByteBuffer.wrap(bytes).getLong());
         CoherentCache<String, Long> stock =
                 stock(member, CacheConfig.builder("stock", Codec.utf8(), padded).maxStoredBytes(1_024));
-        assertThrows(UnavailableException.class, () -> sell(stock, 3));
-        assertEquals(100, storedPieces());
+        sell(stock, 3);
+        assertEquals(97, storedPieces());
     }
 }

@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
-import io.sinkron.IndeterminateException;
 import io.sinkron.Refusal;
 import io.sinkron.UnavailableException;
 import io.sinkron.cache.BulkWriteException;
@@ -284,10 +283,8 @@ class LoadingUpdatesTest {
         nodes.pass(ofSeconds(5));
         CompletableFuture<?> next = cache(2).mergeAsync("k", -3L, Long::sum, PutOptions.DEFAULT, PATIENT);
         nodes.await(slow);
-        nodes.until(next::isDone);
-        // The row of 97 can't be kept for an update, so that is refused.
-        assertEquals(isOversized, next.isCompletedExceptionally());
-        assertEquals(isOversized ? 97 : 94, store.value("k"));
+        nodes.await(next);
+        assertEquals(94, store.value("k"));
 
         nodes.pass(ofSeconds(15));
         store.loads.set(0);
@@ -329,10 +326,10 @@ class LoadingUpdatesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aWriteWithAnUnknownOutcomeReachesTheDatabaseAfterTheOutage(boolean isRemoval) {
+    void aClaimWhoseAnswerIsLostIsReleasedAfterTheOutage(boolean isRemoval) {
         nodes.call(CLIENT, () -> cache(CLIENT).put("k", 100L));
         assertThrows(
-                IndeterminateException.class,
+                UnavailableException.class,
                 () -> nodes.call(
                         CLIENT,
                         () -> cache(CLIENT).compute("k", (key, old) -> {
@@ -341,12 +338,14 @@ class LoadingUpdatesTest {
                                             .cut(member.id(), nodes.host(CLIENT).id(), true));
                             return isRemoval ? null : old - 3;
                         })));
-        nodes.pass(ofSeconds(30));
-        assertEquals(100, store.value("k"));
         nodes.heal();
-        nodes.pass(ofSeconds(10));
-        assertEquals(isRemoval ? null : 97L, store.value("k"));
-        assertEquals(Optional.ofNullable(store.value("k")), nodes.call(1, () -> cache(1).get("k")));
+        CallOptions beforeTheClaimExpires = CallOptions.DEFAULT.within(ofSeconds(5));
+        assertEquals(
+                100,
+                nodes.await(cache(1).getAsync("k", beforeTheClaimExpires))
+                        .orElseThrow()
+                        .value());
+        assertEquals(1, store.writes.get());
     }
 
     @Test

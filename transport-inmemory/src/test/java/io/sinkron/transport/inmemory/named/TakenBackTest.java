@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
+import io.sinkron.IdempotencyMismatchException;
+import io.sinkron.IndeterminateException;
 import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
@@ -16,12 +18,12 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A write whose writer failed is repeated with its idempotency key: the store has it then, and once. */
@@ -89,7 +91,7 @@ class TakenBackTest {
         three.run(1, () -> cache(1).remove("k"));
         int writes = store.writes.get();
         assertEquals(first, three.await(put.apply(2)));
-        assertEquals(writes + 1, store.writes.get(), "the first attempt may not have reached the store");
+        assertEquals(writes, store.writes.get(), "the first attempt has reached the store");
         assertNull(store.value("k"));
         assertEquals(Optional.empty(), three.call(0, () -> cache(0).get("k")));
     }
@@ -112,26 +114,54 @@ class TakenBackTest {
         assertEquals(11L, store.value("k"));
     }
 
+    /** The later update leaves the very value that the first one would have left. */
+    @ParameterizedTest
+    @CsvSource({"true, false", "false, false", "true, true", "false, true"})
+    void aRepetitionAfterAnotherWriteIsUnknown(boolean isLoaded, boolean losesPower) {
+        if (isLoaded) {
+            store.seed("k", 10);
+        } else {
+            three.run(0, () -> cache(0).put("k", 10L));
+        }
+        fails("merge");
+        three.run(1, () -> cache(1).merge("k", 1L, Long::sum));
+        if (losesPower) {
+            three.machines().forEach(member -> member.crash(true));
+            three.machines().forEach(member -> member.start());
+            three.awaitReady();
+        }
+        assertThrows(IndeterminateException.class, () -> three.await(write(2, "merge")));
+        assertEquals(11L, store.value("k"));
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void anUpdateThatALaterOneHasBuiltOnCountsOnce(boolean laterFails) {
+    void readsBetweenTheAttemptsDoNotPreventTheRepetition(boolean isStored) {
         three.run(0, () -> cache(0).put("k", 10L));
-        AtomicInteger calls = new AtomicInteger();
-        store.beforeWrite = key -> {
-            int node = calls.getAndIncrement();
-            three.sleep(node, Duration.ofMillis(500));
-            if (node == 0 || laterFails) {
-                throw new IOException("the database is away");
-            }
-        };
-        CompletableFuture<?> first = write(0, "merge");
-        three.pass(Duration.ofMillis(200));
-        CompletableFuture<?> later = three.begin(1, () -> cache(1).merge("k", 100L, Long::sum));
-        assertThrows(WriterFailedException.class, () -> three.await(first));
-        three.until(later::isDone);
-        assertEquals(laterFails, later.isCompletedExceptionally());
-        store.beforeWrite = key -> {};
+        for (int attempt = 0; attempt < 3; attempt++) {
+            fails("merge");
+            store.seed("k", isStored ? 11 : 10);
+            assertEquals(Optional.of(store.value("k")), three.call(1, () -> cache(1).get("k")));
+        }
         three.await(write(2, "merge"));
-        assertEquals(laterFails ? 11L : 111L, store.value("k"));
+        assertEquals(11L, store.value("k"));
+    }
+
+    @Test
+    void aRepetitionWaitsForTheFirstAttemptAndGetsItsAnswer() {
+        store.seed("k", 10);
+        store.beforeWrite = key -> three.sleep(0, Duration.ofSeconds(1));
+        CompletableFuture<?> first = write(0, "remove");
+        three.pass(Duration.ofMillis(200));
+        assertEquals(three.await(write(1, "remove")), three.await(first));
+        assertEquals(1, store.writes.get());
+    }
+
+    @Test
+    void anIdempotencyKeyIsNotAcceptedForAnotherWrite() {
+        three.await(write(0, "put"));
+        assertThrows(
+                IdempotencyMismatchException.class,
+                () -> three.await(cache(1).putAsync("k", 12L, PutOptions.DEFAULT, ONCE)));
     }
 }

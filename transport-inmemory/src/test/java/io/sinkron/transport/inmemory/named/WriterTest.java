@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.IndeterminateException;
@@ -16,6 +17,7 @@ import io.sinkron.cache.CacheEntry;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.PutOptions;
 import io.sinkron.cache.WriterFailedException;
+import io.sinkron.service.cache.CacheRepairs;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,11 +30,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -51,8 +49,6 @@ class WriterTest {
     private static ExecutorService threads;
 
     private final VersionedStore store = new VersionedStore();
-    private final AtomicInteger hanging = new AtomicInteger();
-    private final CountDownLatch isOver = new CountDownLatch(1);
 
     @BeforeAll
     static void start(ThreeNodes shared) {
@@ -63,11 +59,6 @@ class WriterTest {
     @AfterAll
     static void stop() {
         threads.shutdownNow();
-    }
-
-    @AfterEach
-    void releaseTheWriters() {
-        isOver.countDown();
     }
 
     private List<CoherentCache<String, Long>> caches() {
@@ -156,7 +147,6 @@ class WriterTest {
         assertEquals(Optional.empty(), caches.get(2).get("k"));
     }
 
-    /** A later write ends the removal's claim, and leaves the key absent when its writer fails. */
     @ParameterizedTest
     @ValueSource(strings = {"remove", "compute"})
     void aValueThatIsLoadedAfterARemovalHasLostItsClaimIsThrownAway(String removing) throws Exception {
@@ -168,16 +158,26 @@ class WriterTest {
                 ? caches.get(1).removeAsync("k", PATIENT)
                 : caches.get(1).computeAsync("k", (key, old) -> null, PutOptions.DEFAULT, PATIENT);
         isRemoving.await();
-        store.beforeWrite = key -> {
-            throw new IOException("disk full");
-        };
-        assertThrows(WriterFailedException.class, () -> caches.get(0).put("k", 3L));
+        breakTheClaim(caches.get(0));
         assertEquals(Optional.of(2L), caches.get(2).get("k"), "loaded while the store still has it");
 
         mayRemove.countDown();
-        removal.join();
+        assertUnknown(removal);
         assertNull(store.value("k"));
         caches.forEach(cache -> assertEquals(Optional.empty(), cache.get("k")));
+    }
+
+    /** An operator's removal doesn't call the writer. */
+    private static void breakTheClaim(CoherentCache<String, Long> cache) {
+        CacheRepairs.beside(cache)
+                .removeAsync(cache.name(), Bytes.utf8("k"), PATIENT)
+                .join();
+    }
+
+    private static void assertUnknown(CompletableFuture<?> call) {
+        assertInstanceOf(
+                IndeterminateException.class,
+                assertThrows(CompletionException.class, call::join).getCause());
     }
 
     /** Returns a latch that opens when the next call of the writer has begun. */
@@ -202,13 +202,10 @@ class WriterTest {
         };
         CompletableFuture<Long> put = caches.get(0).putAsync("k", 2L, PutOptions.DEFAULT, PATIENT);
         Poll.until(() -> isWriting.getCount() == 0);
-        // This drops the entry, and doesn't call the writer.
-        caches.get(1)
-                .computeAsync("k", (key, old) -> null, PutOptions.DEFAULT.asLoaded(), PATIENT)
-                .join();
+        breakTheClaim(caches.get(1));
         Poll.until(() -> caches.get(1).get("k").equals(Optional.of(1L)));
         mayWrite.countDown();
-        put.join();
+        assertUnknown(put);
         assertEquals(Optional.of(2L), caches.get(1).get("k"), "the store's new value, though the old one was loaded");
         assertEquals(Optional.of(2L), caches.get(2).get("k"));
     }
@@ -233,46 +230,10 @@ class WriterTest {
         assertEquals(Optional.of(1L), caches.get(2).get("put"), "the store hasn't got it yet");
         assertEquals(Optional.of(1L), caches.get(2).get("removed"));
         mayWrite.countDown();
-        put.join();
-        removal.join();
+        assertUnknown(put);
+        assertUnknown(removal);
         assertEquals(Optional.of(2L), caches.get(2).get("put"));
         assertEquals(Optional.empty(), caches.get(2).get("removed"));
-    }
-
-    /** Makes two calls whose writers hang until the test is over, and then repeats the first, a merge. */
-    private CompletableFuture<?> repeatMergeAfter(Consumer<CoherentCache<String, Long>> overtaking) {
-        List<CoherentCache<String, Long>> caches = caches();
-        Supplier<CompletableFuture<?>> merge =
-                () -> caches.get(0).mergeAsync("k", 1L, Long::sum, PutOptions.DEFAULT, PATIENT.idempotent("order"));
-        store.beforeWrite = key -> {
-            if (hanging.incrementAndGet() <= 2) {
-                isOver.await();
-            }
-        };
-        var unused = merge.get();
-        Poll.until(() -> hanging.get() == 1);
-        overtaking.accept(caches.get(1));
-        Poll.until(() -> hanging.get() == 2);
-        return merge.get();
-    }
-
-    @Test
-    void aRepeatedUpdateStoresTheValueThatHasOvertakenIt() {
-        repeatMergeAfter(cache -> {
-                    var unused = cache.mergeAsync("k", 10L, Long::sum, PutOptions.DEFAULT, PATIENT);
-                })
-                .join();
-        assertEquals(11L, store.value("k"));
-    }
-
-    @Test
-    void aRepeatedUpdateWhoseValueIsGoneIsNotAcknowledged() {
-        CompletableFuture<?> repeated = repeatMergeAfter(cache -> {
-            var unused = cache.removeAsync("k", PATIENT);
-        });
-        assertInstanceOf(
-                IndeterminateException.class,
-                assertThrows(CompletionException.class, repeated::join).getCause());
     }
 
     @Test

@@ -366,11 +366,6 @@ final class ManyUsers {
             }
             nodes.pass(Duration.ofMillis(120));
         }
-        // Written entries can't be evicted until the writer's timeout and two seconds have passed.
-        for (int second = 0; drawn.isBounded && drawn.hasWriter && !areLoaded && second < 12; second++) {
-            assertEquals(active.size(), present(reader, active), "entries in use, after the stream");
-            nodes.pass(Duration.ofSeconds(1));
-        }
         nodes.pass(Duration.ofMillis(1_500));
         assertEquals(active.size(), present(reader, active), "entries in use");
         CacheUse use = use(0);

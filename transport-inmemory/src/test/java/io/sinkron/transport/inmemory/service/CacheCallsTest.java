@@ -11,7 +11,6 @@ import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -102,18 +101,6 @@ class CacheCallsTest {
 
     private CoherentCache<String, String> open() {
         return open(options -> options);
-    }
-
-    /** Answers the next removal without a claim, as a member of release 1.1.0 does. */
-    private void removeWithoutClaim(CoherentCache<String, String> cache) {
-        cache.put("k", "v");
-        stored.clear();
-        Bytes line = node.calls(CacheRequest.Put.class).get(0).key();
-        node.await(cache.computeAsync("k", (key, old) -> null, PutOptions.DEFAULT.asLoaded(), DEFAULT));
-        node.answer(
-                        Update.class,
-                        new CacheAnswer.Updated(line, CacheAnswer.Updated.Effect.KEPT, Optional.empty(), 0, 0, false))
-                .once();
     }
 
     private CoherentCache<String, String> withWriter(Runnable code) {
@@ -427,78 +414,47 @@ class CacheCallsTest {
     // Writing through
 
     @Test
-    void aWriterThatTakesTooLongFailsItsCallAndSaysWhetherTheCacheHasTheValue() {
+    void aWriterThatTakesTooLongFailsItsCall() {
         CoherentCache<String, String> cache = withWriter(() -> node.pass(3_500));
         WriterFailedException withdrawn = assertThrows(WriterFailedException.class, () -> cache.put("k", "v"));
         assertRefusal("writer-failed", "it took longer than PT3S; the cache does not keep the value", withdrawn);
         assertRefusal("writer-failed", "of the key k of", withdrawn);
         assertTrue(withdrawn.isRetryable());
         assertEquals(Refusal.Effect.UNKNOWN, withdrawn.refusal().effect());
-        node.answer(Update.class, UNAVAILABLE);
-        assertRefusal(
-                "writer-failed",
-                "the cache may still have it",
-                assertThrows(WriterFailedException.class, () -> cache.put("k", "v")));
-        assertEquals(2, cache.statistics().writerFailures());
+        assertEquals(1, cache.statistics().writerFailures());
     }
 
     @Test
-    void aStoredWriteWhoseKeyCannotBeSettledIsUnknown() {
+    void aStoredWriteIsUnknownUntilItIsPublished() {
         CoherentCache<String, String> cache = withWriter(() -> {});
-        node.answer(Update.class, UNAVAILABLE);
+        Rule outage = node.answer(CacheRequest.Fulfil.class, UNAVAILABLE);
+        assertThrows(IndeterminateException.class, () -> cache.put("k", "v"));
+        assertEquals(List.of("k=v"), stored);
+        outage.end();
+        node.pass(500);
+        assertEquals(Optional.of("v"), cache.get("k"));
+    }
+
+    @Test
+    void dataThatAFullClusterRefusesAfterTheWriterIsUnknownAndFreesItsKey() {
+        CoherentCache<String, String> cache = withWriter(() -> {});
+        node.answer(CacheRequest.Fulfil.class, FULL).once();
         assertRefusal(
                 "outcome-unknown",
                 "The cache's writer has stored the value",
                 assertThrows(IndeterminateException.class, () -> cache.put("k", "v")));
-        assertEquals(List.of("k=v"), stored);
+        cache.put("k", "w");
+        assertEquals(List.of("k=v", "k=w"), stored);
     }
 
     @Test
-    void aRemovalThrowsAwaySixteenLoadsAndThenDoesWithoutItsClaim() {
-        CoherentCache<String, String> cache = withWriter(() -> {});
-        removeWithoutClaim(cache);
-        Rule loads = node.answer(Claim.class, new CacheAnswer.BeingLoaded(Bytes.EMPTY, 1, 700));
-        assertFalse(cache.remove("k"));
-        assertEquals(17, node.calls(Claim.class).size());
-        assertEquals(5_000, node.calls(Claim.class).get(0).claimMillis());
-        assertEquals(List.of(), node.calls(Unclaim.class));
-        loads.end();
-        cache.remove("k");
-        assertEquals(1, node.calls(Unclaim.class).size());
-        assertEquals(List.of("k=", "k="), stored);
-    }
-
-    @Test
-    void aRemovalThatEmptyingOvertakesClaimsItsKeyInTheNewGeneration() {
-        CoherentCache<String, String> cache = withWriter(() -> {});
-        removeWithoutClaim(cache);
-        Rule late = node.holdCalls(Claim.class).once();
-        CompletableFuture<Boolean> removal = cache.removeAsync("k", DEFAULT);
-        late.awaitUse();
-        cache.invalidateAll();
-        late.end();
-        node.await(removal);
-        assertNotEquals(
-                node.calls(Claim.class).get(0).key(),
-                node.calls(Unclaim.class).get(0).key());
-    }
-
-    @Test
-    void writesAreRefusedWhileTenThousandWaitForTheirFollowUp() {
-        CoherentCache<String, String> cache = withWriter(() -> {});
-        Rule followUps = node.holdCalls(Update.class);
-        Rule unknown = node.answer(CacheRequest.Put.class, InterceptedNode.UNKNOWN);
-        for (int i = 0; i < 10_000; i++) {
-            var _ = cache.putAsync("k" + i, "v", PutOptions.DEFAULT, DEFAULT);
-        }
-        node.pass(100);
-        unknown.end();
-        assertRefusal(
-                "unavailable", "unconfirmed", assertThrows(UnavailableException.class, () -> cache.put("k", "v")));
-        followUps.end();
-        node.pass(100);
-        cache.put("k", "v");
-        assertEquals(List.of("k=v"), stored);
+    void aClaimLastsForTheLoadAndTheWriteOfItsCall() {
+        CoherentCache<String, String> cache = withWriter(options -> options.loader(key -> null), () -> {});
+        cache.put("put", "v");
+        cache.merge("merged", "v", String::concat);
+        assertEquals(
+                List.of(5_000L, 15_000L),
+                node.calls(Claim.class).stream().map(Claim::claimMillis).toList());
     }
 
     @Test
