@@ -115,8 +115,7 @@ final class IdExpiry {
     private void visitNext(boolean mayGoOn) {
         List<String> queues = take(mayGoOn && routes.refusal() == null ? AT_ONCE : 0);
         if (!queues.isEmpty()) {
-            var _ = CompletableFuture.allOf(
-                            queues.stream().map(this::visit).toArray(CompletableFuture[]::new))
+            var _ = CompletableFuture.allOf(queues.stream().map(this::visit).toArray(CompletableFuture[]::new))
                     .whenCompleteAsync(
                             (all, error) -> visitNext(error == null),
                             routes.owner().loop());

@@ -76,7 +76,10 @@ final class InterfaceContests {
         return all().stream()
                 .filter(contest -> contest.name().startsWith("interfaces-"))
                 .map(contest -> Contests.withRelease(
-                        contest.name(), contest.title(), 2 * contest.seconds(), contest.entries().toArray(Entry[]::new)))
+                        contest.name(),
+                        contest.title(),
+                        2 * contest.seconds(),
+                        contest.entries().toArray(Entry[]::new)))
                 .toList();
     }
 

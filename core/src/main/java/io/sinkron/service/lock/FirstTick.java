@@ -65,13 +65,12 @@ final class FirstTick {
             settled.complete(null);
             return;
         }
-        var _ = calls.inside(request, CallOptions.DEFAULT, answer -> answer)
-                .thenAccept(answer -> {
-                    if (answer instanceof LockAnswer) {
-                        then.accept(answer);
-                    } else {
-                        calls.platform().after(SessionLease.RETRY_NANOS, () -> untilAnswered(request, then));
-                    }
-                });
+        var _ = calls.inside(request, CallOptions.DEFAULT, answer -> answer).thenAccept(answer -> {
+            if (answer instanceof LockAnswer) {
+                then.accept(answer);
+            } else {
+                calls.platform().after(SessionLease.RETRY_NANOS, () -> untilAnswered(request, then));
+            }
+        });
     }
 }

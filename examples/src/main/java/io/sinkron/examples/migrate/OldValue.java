@@ -37,8 +37,7 @@ record OldValue(Object value) {
      */
     OldValue call(String name, Object... arguments) {
         Object[] plain = plain(arguments);
-        Method method =
-                METHODS.get(type()).computeIfAbsent(name, _ -> find(type().getDeclaredMethods(), name, plain));
+        Method method = METHODS.get(type()).computeIfAbsent(name, _ -> find(type().getDeclaredMethods(), name, plain));
         return reflect(() -> method.invoke(value, plain));
     }
 

@@ -99,7 +99,8 @@ class LauncherTest {
     }
 
     private void assertRunsQuietly(String... options) throws Exception {
-        List<String> said = run(0, Stream.concat(Stream.of(options), Stream.of("--version")).toArray(String[]::new));
+        List<String> said =
+                run(0, Stream.concat(Stream.of(options), Stream.of("--version")).toArray(String[]::new));
         assertTrue(said.size() == 1 && said.get(0).startsWith("sinkron "), said.toString());
     }
 
