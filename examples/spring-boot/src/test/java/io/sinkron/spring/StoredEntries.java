@@ -29,6 +29,9 @@ import org.springframework.context.ConfigurableApplicationContext;
 final class StoredEntries {
     static final String ARCHIVE = "caches.zip";
 
+    /** Results expire after an hour by default, and an archive is read for years. */
+    static final String FOR_EVER = "sinkron.cache-defaults.time-to-live=0";
+
     private StoredEntries() {}
 
     record Product(String id, long cents, List<String> tags) {}
@@ -121,6 +124,7 @@ final class StoredEntries {
                 "sinkron.allow-single-node=true",
                 "sinkron.data-directory=" + directory,
                 "sinkron.log-segment-size=1MB",
+                FOR_EVER,
                 "sinkron.caches.products.max-entries=100",
                 "sinkron.caches.versioned.version=2");
     }

@@ -208,6 +208,7 @@ final class StoredOrders {
                 node,
                 database,
                 configuration,
+                StoredEntries.FOR_EVER,
                 "sinkron.outbox.relay-enabled=false",
                 "sinkron.outbox.create-tables=true")) {
             app.getBean(QueueSender.class).send(mapper, order());
