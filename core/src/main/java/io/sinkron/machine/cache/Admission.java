@@ -149,6 +149,7 @@ final class Admission {
      * Queues a write that must wait for room, or behind an earlier write of its key. Returns false if the write may be
      * performed now.
      */
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     boolean delays(PendingCall call) {
         release(call);
         CacheRequest request = call.request;

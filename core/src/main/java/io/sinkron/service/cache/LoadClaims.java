@@ -33,6 +33,7 @@ final class LoadClaims {
     private final LineCalls lines;
 
     /** One future for each claim that is held or requested; it completes with the answer to the request. */
+    @SuppressWarnings("UndefinedEquals") // futures are equal by identity
     private final Set<CompletableFuture<Answer>> open = new LinkedHashSet<>();
 
     private volatile boolean isClosed;
