@@ -4,7 +4,7 @@
   <Match>
     <Package name="~.*\.jmh_generated"/>
   </Match>
-  <!-- Error Prone wants this name for a future that is dropped on purpose. At the end of a block javac keeps no name. -->
+  <!-- Error Prone wants a future that is dropped on purpose in such a variable. An unnamed one appears as "?". -->
   <Match>
     <Local name="~unused.*|[?]"/>
     <Bug pattern="DLS_DEAD_LOCAL_STORE"/>
@@ -14,7 +14,7 @@
     <Or>
       <Class name="io.sinkron.node.core.Node"/>
       <Class name="io.sinkron.node.client.ClientNode"/>
-      <Class name="io.sinkron.node.entrance.Entrance"/>
+      <Class name="~io\.sinkron\.node\.entrance\.Entrance(\$Entry)?"/>
       <Class name="io.sinkron.node.health.Health"/>
       <Class name="io.sinkron.machine.cache.LineTable"/>
     </Or>
@@ -69,7 +69,7 @@
   <!-- The loop's last turn keeps the lock for ever, so that no other thread runs a turn after it. -->
   <Match>
     <Class name="io.sinkron.runtime.Loop"/>
-    <Method name="run"/>
+    <Method name="endTurns"/>
     <Bug pattern="UL_UNRELEASED_LOCK"/>
   </Match>
   <!-- Null means that the entry isn't at hand. An Optional around the Optional would be garbage at every hit. -->
