@@ -49,11 +49,11 @@
     <Field name="suspensions"/>
     <Bug pattern="AT_NONATOMIC_OPERATIONS_ON_SHARED_VARIABLE"/>
   </Match>
-  <!-- Only the connection's event loop uses this. -->
+  <!-- Only the connection's event loop uses these. -->
   <Match>
-    <Class name="io.sinkron.transport.netty.TcpConnection"/>
-    <Field name="isOver"/>
-    <Bug pattern="AT_STALE_THREAD_WRITE_OF_PRIMITIVE"/>
+    <Class name="~io\.sinkron\.transport\.netty\.(TcpConnection|Link).*"/>
+    <Field name="~isOver|hasFrame|packedBytes|wasActive|triedIncarnation"/>
+    <Bug pattern="AT_NONATOMIC_64BIT_PRIMITIVE,AT_STALE_THREAD_WRITE_OF_PRIMITIVE"/>
   </Match>
   <!-- One thread at a time sends, and only it uses these. -->
   <Match>

@@ -12,11 +12,12 @@ import static io.sinkron.redis.StoreCalls.receive;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import io.sinkron.FindingCode;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.spi.QueueStore;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -73,14 +74,13 @@ class DirectMemoryTest {
                 QueueStore store = stores.queueStore();
                 assertServes(stores);
                 carryLongMessages(store);
-                List<ByteBuffer> taken = new ArrayList<>();
+                List<ByteBuf> taken = new ArrayList<>();
                 takeAll(taken, 64 * 1024);
                 takeAll(taken, 16);
                 failureOf(store.queues());
                 awaitFinding(store::findings, FindingCode.DIRECT_MEMORY_FULL, "-XX:MaxDirectMemorySize");
 
-                taken.clear();
-                System.gc();
+                taken.forEach(ByteBuf::release);
                 assertServes(stores);
                 nanos.set(RedisBuffers.LISTED.toNanos());
                 awaitNo(store::findings, FindingCode.DIRECT_MEMORY_FULL);
@@ -99,10 +99,11 @@ class DirectMemoryTest {
             }
         }
 
-        private static void takeAll(List<ByteBuffer> taken, int bytes) {
+        /** Netty counts its direct memory apart from the JDK's buffers, so only another user of Netty can take it. */
+        private static void takeAll(List<ByteBuf> taken, int bytes) {
             try {
                 while (true) {
-                    taken.add(ByteBuffer.allocateDirect(bytes));
+                    taken.add(Unpooled.directBuffer(bytes));
                 }
             } catch (OutOfMemoryError expected) {
                 // No further buffer of this size is left.

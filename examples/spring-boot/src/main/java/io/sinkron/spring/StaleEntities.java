@@ -102,8 +102,11 @@ final class StaleEntities {
      * changed is left alone, because a refresh replaces its collections, which the caller may be using.
      */
     private static boolean makeCurrent(@Nullable Object entity, EventSource session) {
+        if (entity == null) {
+            return true;
+        }
         EntityEntry entry = session.getPersistenceContextInternal().getEntry(entity);
-        if (entity == null || entry == null) {
+        if (entry == null) {
             return true;
         }
         try (StoredRows rows = StoredRows.forReading(session)) {
