@@ -19,8 +19,7 @@ final class OpenWrites {
     /** Counts a write as open until {@code steps} completes, and returns {@code steps}. */
     <T> CompletableFuture<T> add(CompletableFuture<T> steps) {
         count.incrementAndGet();
-        var _ =
-                steps.handle((result, failure) -> count.decrementAndGet() == 0 && isAwaited && drained.complete(null));
+        var _ = steps.handle((result, failure) -> count.decrementAndGet() == 0 && isAwaited && drained.complete(null));
         return steps;
     }
 

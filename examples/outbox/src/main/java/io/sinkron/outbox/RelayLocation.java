@@ -41,7 +41,7 @@ final class RelayLocation {
         // Ask the relays again, because their last locations may predate a migration or a restart of the database.
         CompletableFuture<?>[] answers =
                 RUNNING.stream().map(RelayLocation::ask).toArray(CompletableFuture<?>[]::new);
-        var unused = CompletableFuture.allOf(answers).thenRun(() -> {
+        var _ = CompletableFuture.allOf(answers).thenRun(() -> {
             if (!RUNNING.isEmpty() && !isRead(written)) {
                 action.run();
             }

@@ -101,6 +101,7 @@ final class StaleEntities {
      * Refreshes an entity if necessary and possible, and returns whether it is up to date. An entity whose row hasn't
      * changed is left alone, because a refresh replaces its collections, which the caller may be using.
      */
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     private static boolean makeCurrent(@Nullable Object entity, EventSource session) {
         if (entity == null) {
             return true;

@@ -178,7 +178,7 @@ final class StoredRows implements AutoCloseable {
                 isOrdered ? "order by index(e)" : ""));
         for (Object loaded : elements.stream().filter(Objects::nonNull).toList()) {
             int match = IntStream.range(0, isOrdered ? Math.min(1, rows.size()) : rows.size())
-                    .filter(i -> hasKeys && loaded instanceof Map.Entry<?, ?> pair
+                    .filter(i -> (hasKeys && loaded instanceof Map.Entry<?, ?> pair)
                             ? isSame(type.getIndexType(), rows.get(i)[0], pair.getKey())
                                     && isSame(element, rows.get(i)[1], pair.getValue())
                             : isSame(element, rows.get(i)[1], loaded))
@@ -198,6 +198,7 @@ final class StoredRows implements AutoCloseable {
                         each.loaded instanceof PersistentCollection<?> collection ? Stream.of(collection) : null);
     }
 
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
     private static Stream<Attribute> attributesOf(EntityEntry entry) {
         var type = entry.getPersister();
         Object[] loaded = Objects.requireNonNullElse(entry.getLoadedState(), new Object[0]);
@@ -249,13 +250,13 @@ final class StoredRows implements AutoCloseable {
     /** Whether the column has dropped some digits of a value that the session has written in an earlier transaction. */
     private static boolean isRounded(@Nullable Object stored, @Nullable Object loaded) {
         if (stored instanceof BigDecimal column && loaded instanceof BigDecimal field) {
-            return column.scale() > 0 && column.equals(field.setScale(column.scale(), RoundingMode.HALF_UP));
+            return column.scale() > 0 && column.compareTo(field.setScale(column.scale(), RoundingMode.HALF_UP)) == 0;
         }
         Instant column = instantOf(stored);
         Instant field = instantOf(loaded);
         if (column != null && field != null) {
-            long unitNanos =
-                    column.getNano() == 0 ? 1_000_000_000 : column.getNano() % 1_000_000 == 0 ? 1_000_000 : 1_000;
+            int nanos = column.get(ChronoField.NANO_OF_SECOND);
+            long unitNanos = nanos == 0 ? 1_000_000_000 : nanos % 1_000_000 == 0 ? 1_000_000 : 1_000;
             return Duration.between(column, field).abs().compareTo(Duration.ofNanos(unitNanos)) < 0;
         }
         return false;

@@ -158,9 +158,10 @@ class RandomDatabaseTest {
         database.steps = run.steps;
         run.keys.forEach(key -> database.sql.update("INSERT INTO article (id, cents) VALUES (?, 0)", key));
         run.keys.forEach(key -> database.sql.update("INSERT INTO tally (id, total) VALUES (?, 0)", key));
-        List<Instance> instances = random.ints(0, CacheRoute.values().length)
+        List<CacheRoute> routes = List.of(CacheRoute.values());
+        List<Instance> instances = random.ints(0, routes.size())
                 .distinct()
-                .mapToObj(route -> database.instance(CacheRoute.values()[route]))
+                .mapToObj(route -> database.instance(routes.get(route)))
                 .dropWhile(first -> run.has(Habit.OUTAGE) && first.node().equals(SharedDatabase.MEMBER))
                 .limit(random.nextInt(2, 4))
                 .toList();

@@ -21,7 +21,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.framework.ProxyFactory;
 import org.springframework.aop.support.AopUtils;
@@ -138,6 +138,7 @@ final class SharedDatabase implements AutoCloseable {
         return instances.computeIfAbsent(route, this::start);
     }
 
+    @SuppressWarnings("EnumOrdinal") // spreads the routes over the nodes and settings
     private Instance start(CacheRoute route) {
         int node = route.ordinal() % NODES.size();
         BeanFactoryPostProcessor parts = beans -> {
@@ -179,11 +180,11 @@ final class SharedDatabase implements AutoCloseable {
             if (call.getMethod().getReturnType() != CompletableFuture.class) {
                 return AopUtils.invokeJoinpointUsingReflection(real, call.getMethod(), arguments);
             }
-            Function<Void, CompletableFuture<?>> proceed =
-                    _ -> (CompletableFuture<?>) ReflectionUtils.invokeMethod(call.getMethod(), real, arguments);
+            Supplier<CompletableFuture<?>> proceed =
+                    () -> (CompletableFuture<?>) ReflectionUtils.invokeMethod(call.getMethod(), real, arguments);
             String key = arguments[0] instanceof String text ? text : "";
             return steps.gate(call.getMethod().getName() + " " + cache.getName() + " " + key)
-                    .thenCompose(turn -> proceed.apply(turn));
+                    .thenCompose(_ -> proceed.get());
         });
         ReflectionTestUtils.setField(ReflectionTestUtils.getField(cache, "store"), "entries", entries.getProxy());
     }
@@ -208,7 +209,7 @@ final class SharedDatabase implements AutoCloseable {
                 String body = "x".repeat(size);
                 while (fits(
                         () -> nodes.getFirst().queue("ballast", Codec.utf8()).send(body))) {
-                    Thread.yield();
+                    Thread.onSpinWait();
                 }
             }
             return !hasRoom();

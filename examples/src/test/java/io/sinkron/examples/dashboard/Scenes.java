@@ -38,7 +38,7 @@ record Scenes(ApiCaller api) {
 
     void await(String request, String lock, int waiters) throws Exception {
         // Without a time limit of its own: a client that gives up takes its wait along.
-        var unused = HTTP.sendAsync(
+        var _ = HTTP.sendAsync(
                 HttpRequest.newBuilder(URI.create(api.url() + "/locks/" + lock + "/acquire"))
                         .POST(HttpRequest.BodyPublishers.ofString(request.replace('\'', '"')))
                         .build(),

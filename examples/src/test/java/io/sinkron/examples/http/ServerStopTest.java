@@ -122,7 +122,7 @@ class ServerStopTest {
             } finally {
                 EventLoopGroup loops =
                         (EventLoopGroup) field(HttpServer.class, "loops").get(server);
-                var unused = loops.shutdownGracefully();
+                var _ = loops.shutdownGracefully();
             }
         }
     }

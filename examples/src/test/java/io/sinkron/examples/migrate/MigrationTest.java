@@ -153,7 +153,7 @@ class MigrationTest {
         servers.call(leader, "POST /queues/q/enqueue", KEYED);
         servers.kill(others);
         for (int i = 0; i < 100; i++) {
-            var unused = servers.send(leader, "POST /sessions", tail);
+            var _ = servers.send(leader, "POST /sessions", tail);
         }
         await(() -> servers.send(leader, "GET /health/ready", "").join().statusCode() != 200);
         servers.kill(leader);
@@ -283,9 +283,9 @@ class MigrationTest {
                 .asString();
         servers.call(1, "POST /cache/plain", "{'value':'v'}");
         for (int follower = 0; follower < 2; follower++) {
-            var unused = ask("orders", "the waiter");
+            var _ = ask("orders", "the waiter");
         }
-        var unused = ask("read", "a");
+        var _ = ask("read", "a");
         for (String lock : List.of("orders", "read")) {
             await(() ->
                     servers.call(1, "GET /locks/" + lock, "").path("waiters").size() == 1);

@@ -82,7 +82,7 @@ public final class LockedSubscription {
                 .onErrorResume(failure -> released.then(Mono.error(failure)))
                 .concatWith(released)
                 .doFinally(signal -> {
-                    var unused = end();
+                    var _ = end();
                 });
     }
 
@@ -135,7 +135,7 @@ public final class LockedSubscription {
             CompletableFuture<LockHandle> asked =
                     requests.size() == 1 ? locks.lockAsync(requests.getFirst()) : locks.lockAllAsync(requests);
             sink.onCancel(() -> asked.cancel(false));
-            var unused = asked.whenComplete((handle, failure) -> {
+            var _ = asked.whenComplete((handle, failure) -> {
                 if (failure != null) {
                     sink.error(Futures.cause(failure));
                     return;

@@ -193,7 +193,8 @@ final class TransactionProgress {
             TransactionProgress progress = ALL.get(status);
             afterRollback(status, failure);
             // Spring passes on no failure of a synchronization's work after the commit.
-            if (progress != null && progress.failure.get() instanceof RuntimeException failed) {
+            RuntimeException failed = progress == null ? null : progress.failure.get();
+            if (failed != null) {
                 throw failed;
             }
         }
