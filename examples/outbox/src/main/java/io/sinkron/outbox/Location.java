@@ -38,7 +38,8 @@ record Location(String url, String server, String table, String description) {
             case MARIADB, MYSQL -> "SELECT concat(@@hostname, ':', @@port), database(), '', NULL";
             case H2 -> "SELECT database_path(), current_catalog, current_schema, current_schema";
         };
-        try (PreparedStatement statement = connection.prepareStatement(query);
+        // The alias lets a tracer's sampler recognize this statement, like the outbox's others, by the table's name.
+        try (PreparedStatement statement = connection.prepareStatement(query + " AS sinkron_outbox");
                 ResultSet row = statement.executeQuery()) {
             row.next();
             String database = row.getString(2);

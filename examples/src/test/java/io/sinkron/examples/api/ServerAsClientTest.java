@@ -108,6 +108,7 @@ class ServerAsClientTest {
 
     private int clients() {
         return ok("GET", "/cluster").body().findValues("clients").stream()
+                .filter(JsonNode::isNumber)
                 .mapToInt(JsonNode::asInt)
                 .sum();
     }
