@@ -63,7 +63,7 @@ class FloodTest {
                     CompletableFuture<?> call = isSend
                             ? out.sendAsync(message, CallOptions.DEFAULT)
                             : cache.putAsync("k" + i, "v", PutOptions.DEFAULT, CallOptions.DEFAULT);
-                    var unused = call.thenRun(good::incrementAndGet);
+                    var _ = call.thenRun(good::incrementAndGet);
                 }
             });
             loop.start();

@@ -13,7 +13,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.sinkron.FindingCode;
 import io.sinkron.spi.QueueAnswer;
 import io.sinkron.spi.QueueOp;
@@ -103,7 +103,7 @@ class DirectMemoryTest {
         private static void takeAll(List<ByteBuf> taken, int bytes) {
             try {
                 while (true) {
-                    taken.add(Unpooled.directBuffer(bytes));
+                    taken.add(PooledByteBufAllocator.DEFAULT.directBuffer(bytes));
                 }
             } catch (OutOfMemoryError expected) {
                 // No further buffer of this size is left.

@@ -85,7 +85,7 @@ class SteadyRecipesTest {
     /** The recipe is a sequence of statements, so this repeats its calls. */
     @Test
     void batchesAreHandled() {
-        var unused = first.begin(() -> {
+        var _ = first.begin(() -> {
             while (handled.get() < 3 * CALLS) {
                 List<Delivery<String>> batch = queue(first, "rows").receive(100, Duration.ofSeconds(1));
                 batch.stream().map(Delivery::ackAsync).toList().forEach(CompletableFuture::join);
@@ -163,7 +163,7 @@ class SteadyRecipesTest {
         }
         AtomicInteger allowed = new AtomicInteger();
         repeat(RATE, (client, number) -> {
-            var unused = buckets.get(client).tryConsume(1).thenAccept(isAllowed -> {
+            var _ = buckets.get(client).tryConsume(1).thenAccept(isAllowed -> {
                 handled.incrementAndGet();
                 allowed.addAndGet(isAllowed ? 1 : 0);
             });

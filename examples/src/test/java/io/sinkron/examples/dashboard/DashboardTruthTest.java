@@ -98,10 +98,10 @@ class DashboardTruthTest extends BrowserTest {
         String session = scenes.session("checkout");
         String handler = Scenes.request(session, "thread-1-run-7", "exclusive", 600_000);
         String call = handler.replace("thread-1-run-7", "call-80b07c6744ab79c6-12");
-        scenes.call("POST", "/locks/cart/acquire", handler.replace("}", ",'label':'shop.web-1'}"));
-        scenes.await(call.replace("}", ",'label':'shop.web-2'}"), "cart", 1);
+        scenes.call("POST", "/locks/basket/acquire", handler.replace("}", ",'label':'shop.web-1'}"));
+        scenes.await(call.replace("}", ",'label':'shop.web-2'}"), "basket", 1);
         open("waits");
-        browser.awaitText(".node title", "shop.web-2: waits for cart");
+        browser.awaitText(".node title", "shop.web-2: waits for basket");
         browser.awaitText(".node title", "shop.web-1");
     }
 

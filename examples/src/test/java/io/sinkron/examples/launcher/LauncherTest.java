@@ -15,7 +15,6 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -66,7 +65,9 @@ class LauncherTest {
         Files.write(cache, whole);
         assertTrue(usesCache());
         assertRunsQuietly("-XX:+UseZGC");
-        Files.write(jar, new byte[1], StandardOpenOption.APPEND);
+        try (FileSystem entries = FileSystems.newFileSystem(jar)) {
+            Files.writeString(entries.getPath("upgrade.txt"), "another release");
+        }
         assertRunsQuietly();
         assertFalse(usesCache());
 
