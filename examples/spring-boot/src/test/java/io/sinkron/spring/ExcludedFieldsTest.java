@@ -133,6 +133,14 @@ class ExcludedFieldsTest {
         }
     }
 
+    @JsonIgnoreProperties("$ref")
+    static class Schema {
+        public String title = "order";
+
+        @JsonProperty(value = "$id", access = JsonProperty.Access.WRITE_ONLY)
+        public @Nullable String id;
+    }
+
     static class Name {
         public String text = "ann";
         boolean isLocked;
@@ -232,6 +240,17 @@ class ExcludedFieldsTest {
             locked.isLocked = true;
             String refusal = String.valueOf(assertThrows(IllegalArgumentException.class, () -> cache.put(1, locked)));
             assertTrue(refusal.contains("Name.isLocked"), refusal);
+        }
+    }
+
+    @Test
+    void anIgnoredNameWithADollarSignExcludesNoOtherProperty() {
+        try (var app = Apps.start(LostFieldsTest.Caching.class, mapper())) {
+            Cache cache = Objects.requireNonNull(app.getBean(CacheManager.class).getCache("values"));
+            Schema schema = new Schema();
+            schema.id = "17";
+            String refusal = String.valueOf(assertThrows(IllegalArgumentException.class, () -> cache.put(1, schema)));
+            assertTrue(refusal.contains("Schema.id"), refusal);
         }
     }
 }

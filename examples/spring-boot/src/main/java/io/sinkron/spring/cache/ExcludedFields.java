@@ -97,17 +97,21 @@ final class ExcludedFields {
     }
 
     private static boolean isAmong(List<String> names, Collection<String> others) {
-        return names.stream().anyMatch(name -> others.stream().anyMatch(other -> isSameProperty(name, other)));
+        return names.stream().anyMatch(name -> others.stream().anyMatch(other -> isSameProperty(other, name)));
     }
 
-    /** Compares the names of fields, accessors or properties, whatever their prefix, naming strategy or Kotlin module. */
+    /**
+     * Compares the names of fields, accessors or properties, whatever their prefix or naming strategy. The first name may
+     * end with the {@code $module} that Kotlin appends to an internal property's accessors.
+     */
     private static boolean isSameProperty(String one, String other) {
-        return plain(one).equals(plain(other));
+        String name = plain(other);
+        return plain(one).equals(name) || (!name.isEmpty() && plain(one).startsWith(name + "$"));
     }
 
     private static String plain(String name) {
         return name.replaceFirst("^(get|set|is)(Is)?(?=[A-Z_])", "")
-                .replaceAll("[-_.]|\\$.*", "")
+                .replaceAll("[-_.]", "")
                 .toLowerCase(Locale.ROOT);
     }
 
