@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Sinkron;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -50,7 +51,10 @@ final class Apps {
         AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
         for (Object part : parts) {
             if (part instanceof String property) {
-                TestPropertyValues.of(property).applyTo(context);
+                // As one string, a name would also end at a colon.
+                String[] pair = property.split("=", 2);
+                TestPropertyValues.of(Map.of(pair[0].strip(), pair.length == 1 ? "" : pair[1].strip()))
+                        .applyTo(context);
             } else if (part instanceof Class<?> type) {
                 context.register(type);
             } else if (part instanceof BeanFactoryPostProcessor processor) {
