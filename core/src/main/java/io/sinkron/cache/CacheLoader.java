@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>If only the time of the read ends, the load goes on, and its value is stored for later reads.
  *   <li>If the node closes while the loader runs, the value isn't stored, and another node can load the key at once.
  *   <li>A value above the cache's {@code maxStoredBytes} isn't kept. The readers that wait at one node share one load,
- *       and the nodes load in turn.
+ *       and the nodes load in turn, in no particular order, so a read may time out. Raise the limit, or don't cache
+ *       that value.
  *   <li>An entry that the codec can't decode is loaded anew, with a warning in the log.
  *   <li>Loaded values share half of the cluster's budget. In Redis they share half of {@code maxmemory}, or half of the
  *       budget if Redis has no limit. When they need room, the cache that has most of them loses its oldest ones.

@@ -16,7 +16,8 @@ import java.util.Objects;
  *       binding a queue to a topic. These names are percent-encoded, and a
  *       final {@code *} makes one a prefix. Such a certificate must have no other {@code sinkron://} name, and never
  *       admits a member. A call beyond its rights throws a {@link io.sinkron.BadRequestException} with the field
- *       {@code rights}.
+ *       {@code rights}. Such a client can't use a rate limit or {@code reconfigure} on a queue whose name is longer than
+ *       about 495 bytes, and its {@code sendLatest} logs a harmless warning if the key's group has an ordinary message.
  *   <li>Without these, a certificate admits the member that it names, as a DNS subject alternative name or as the
  *       subject's common name. With URI names such as {@code sinkron://orders} it counts in those clusters only.
  * </ul>
