@@ -5,9 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.BadRequestException;
+import io.sinkron.Codec;
 import io.sinkron.FreePorts;
 import io.sinkron.Sinkron;
 import io.sinkron.TestAuthority;
+import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.QueueSettings;
 import io.sinkron.transport.netty.NettyTransport;
 import io.sinkron.transport.netty.TlsOptions;
 import java.io.IOException;
@@ -145,6 +148,29 @@ class LimitedServiceTest {
         return beans -> beans.getBean(ConfigurableEnvironment.class)
                 .getPropertySources()
                 .addFirst(new MapPropertySource("queue", property));
+    }
+
+    @Test
+    void settingsKeepADeadLetterQueueThatAnotherServiceHasNamed() {
+        MessageQueue<String> refunds = member.queue("billing:refunds", Codec.utf8());
+        refunds.reconfigure(settings -> settings.deadLetterQueue("support:failed"));
+        BeanFactoryPostProcessor setting = beans -> beans.getBean(ConfigurableEnvironment.class)
+                .getPropertySources()
+                .addFirst(new MapPropertySource("queue", Map.of("sinkron.queues.billing:refunds.max-deliveries", 3)));
+        try (ConfigurableApplicationContext app = Apps.start(parts(setting).toArray())) {
+            QueueSettings expected = QueueSettings.defaults().maxDeliveries(3).deadLetterQueue("support:failed");
+            assertEquals(expected, refunds.stats().settings());
+
+            Sinkron limited = app.getBean(Sinkron.class);
+            Map.of("billing:refunds", "support:other", "billing:new", "support:failed")
+                    .forEach((queue, target) -> {
+                        BadRequestException refused = assertThrows(
+                                BadRequestException.class,
+                                () -> limited.queue(queue, Codec.utf8()).configure(expected.deadLetterQueue(target)));
+                        assertTrue(refused.getMessage().contains("send/support"), refused.getMessage());
+                    });
+            assertEquals(expected, refunds.stats().settings());
+        }
     }
 
     @Test
