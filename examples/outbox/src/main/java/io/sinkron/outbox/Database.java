@@ -7,6 +7,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import javax.sql.DataSource;
 import org.jspecify.annotations.NullMarked;
@@ -20,6 +21,8 @@ import org.jspecify.annotations.NullMarked;
  */
 @NullMarked
 record Database(DataSource source, int timeoutSeconds) {
+    private static final Object H2_SCRIPTS = new Object();
+
     interface Work<T> {
         T run(Connection connection, Dialect dialect) throws SQLException;
     }
@@ -62,12 +65,15 @@ record Database(DataSource source, int timeoutSeconds) {
     }
 
     /** Runs an SQL script that is bundled in the jar, and returns how many rows its last statement has changed. */
-    long runScript(String name, Function<String, String> edit) throws SQLException {
+    long runScript(String name, BiFunction<Dialect, String, String> edit) throws SQLException {
         return borrow((connection, dialect) -> {
             try (Statement statement = connection.createStatement()) {
                 long rows = 0;
                 for (String sql : dialect.script(name)) {
-                    rows = statement.executeLargeUpdate(edit.apply(sql));
+                    // H2 has no lock that keeps two sessions from creating the same index.
+                    synchronized (dialect == Dialect.H2 ? H2_SCRIPTS : statement) {
+                        rows = statement.executeLargeUpdate(edit.apply(dialect, sql));
+                    }
                 }
                 return rows;
             }

@@ -145,15 +145,14 @@ public final class Outbox {
     }
 
     /**
-     * Creates the tables unless they exist, for development and tests. In production, copy the script
-     * {@code io/sinkron/outbox/schema-DATABASE.sql} from the jar into your migrations, because instances that create
-     * tables concurrently can fail.
+     * Creates the tables unless they exist, for development and tests. Several instances can call this at once (with
+     * H2, only in one process). In production, copy the script {@code io/sinkron/outbox/schema-DATABASE.sql} from the jar into your migrations.
      *
      * @param database the database
      * @throws SQLException if a statement fails, or the database isn't supported
      */
     public static void createTables(DataSource database) throws SQLException {
-        new Database(database, 0).runScript("schema", sql -> sql);
+        new Database(database, 0).runScript("schema", Dialect::oneAtATime);
     }
 
     /**
@@ -208,6 +207,6 @@ public final class Outbox {
                     "since", "since is " + since + ", but must be between " + Instant.EPOCH + " and " + MAX_TIME);
         }
         String literal = "'" + SQL_TIME.format(since) + "'";
-        return new Database(database, 0).runScript("resend", sql -> sql.replace(":since", literal));
+        return new Database(database, 0).runScript("resend", (_, sql) -> sql.replace(":since", literal));
     }
 }
