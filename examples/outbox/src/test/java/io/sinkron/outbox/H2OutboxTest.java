@@ -121,25 +121,57 @@ class H2OutboxTest extends OutboxContract {
 
     @Test
     @Tag("slow")
-    void commitsWakeTheRelayAtABoundedRate() {
-        AtomicInteger idle = new AtomicInteger();
-        AtomicInteger woken = new AtomicInteger();
-        for (AtomicInteger moments : List.of(idle, woken)) {
-            ManagedOutbox outbox = new ManagedOutbox(database.watched(moments::incrementAndGet));
+    void anIdleRelayRunsAtMostTenStatementsASecond() throws Exception {
+        AtomicInteger moments = new AtomicInteger();
+        try (OutboxRelay relay = Outbox.startRelay(node, database.watched(moments::incrementAndGet))) {
+            await("the relay is active", relay::isActive);
+            Thread.sleep(200);
             long began = System.nanoTime();
-            OutboxRelay relay = outbox.startRelay(node, Duration.ofDays(1));
-            try (relay) {
-                for (int i = 0; i < 2_000; i++) {
-                    LockSupport.parkNanos(1_000_000);
-                    if (moments.equals(woken)) {
-                        outbox.committed();
-                    }
-                }
-            }
-            long polls = (System.nanoTime() - began) / (moments.equals(woken) ? 25_000_000 : 200_000_000);
-            assertTrue(moments.get() / 2 <= polls + 15, moments::toString);
+            moments.set(0);
+            Thread.sleep(2_000);
+            assertTrue(moments.get() / 2 <= (System.nanoTime() - began) / 100_000_000, moments::toString);
         }
-        assertTrue(woken.get() > 2 * idle.get(), woken + " against " + idle);
+    }
+
+    @Test
+    @Tag("slow")
+    void aCommitEndsThePauseOfABusyRelayAndOfAnIdleOne() throws Exception {
+        ManagedOutbox outbox = new ManagedOutbox(database.pool);
+        try (OutboxRelay relay = outbox.startRelay(node, Duration.ofDays(1))) {
+            for (int idleMillis : List.of(0, 130)) {
+                long fastest = Long.MAX_VALUE;
+                for (int i = 0; i < (idleMillis == 0 ? 100 : 8); i++) {
+                    Thread.sleep(idleMillis);
+                    long sent = relay.sent();
+                    long began = System.nanoTime();
+                    commit(outbox, database.pool);
+                    while (relay.sent() == sent) {
+                        LockSupport.parkNanos(100_000);
+                    }
+                    fastest = Math.min(fastest, System.nanoTime() - began);
+                }
+                assertTrue(fastest < 20_000_000, fastest + " ns after " + idleMillis + " ms");
+            }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void commitsThatAddNoRowKeepTheDatabaseMostlyIdle() {
+        AtomicInteger moments = new AtomicInteger();
+        ManagedOutbox outbox = new ManagedOutbox(database.watched(() -> {
+            Thread.sleep(1);
+            return moments.incrementAndGet();
+        }));
+        long began = System.nanoTime();
+        OutboxRelay relay = outbox.startRelay(node, Duration.ofDays(1));
+        try (relay) {
+            for (int i = 0; i < 1_000; i++) {
+                LockSupport.parkNanos(1_000_000);
+                outbox.committed();
+            }
+        }
+        assertTrue(moments.get() / 2 <= (System.nanoTime() - began) / 14_000_000 + 15, moments::toString);
     }
 
     @Test
