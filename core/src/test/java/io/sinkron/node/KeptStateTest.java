@@ -37,6 +37,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -105,9 +106,12 @@ class KeptStateTest {
         return old != null ? old.state().fullAt() > 0 : use().isFull();
     }
 
+    private static Bytes nonce(long number) {
+        return Bytes.wrap(ByteBuffer.allocate(16).putLong(number).array());
+    }
+
     private Answer send(String queue, QueueOp.Remember remember, List<NewMessage> messages) {
-        Bytes nonce = Bytes.wrap(ByteBuffer.allocate(16).putLong(++nonces).array());
-        return run(queue, new QueueOp.Enqueue(messages, Optional.of(remember), nonce));
+        return run(queue, new QueueOp.Enqueue(messages, Optional.of(remember), nonce(++nonces)));
     }
 
     private Answer send(String queue, int bodyBytes) {
@@ -359,11 +363,17 @@ class KeptStateTest {
     void theBodiesInAnAnswerOfANodeThatIsDownAreFreedWhenTheLevelRises() {
         startAtLevelOne();
         fill("jobs");
+        // A running owner settles its sends. Until then, the contents count their nonces as answers too.
+        run(
+                "jobs",
+                new QueueOp.Settle(LongStream.rangeClosed(1, nonces)
+                        .mapToObj(KeptStateTest::nonce)
+                        .toList()));
         QueueOp receive = new QueueOp.Receive(1_000, 0, "", Bytes.wrap(new byte[16]), QueueOp.Receive.Kind.PLAIN);
         old.append(N3, new QueueCommand.Execute("jobs", 1, List.of(receive)));
         assertTrue(old.state().answers().bytes() > BUDGET / 2);
         raiseLevel();
-        assertTrue(use().contents().answers() < BUDGET / 10, use()::toString);
+        assertTrue(use().contents().answers() <= 3 * AnswerTable.IDLE_BYTES, use()::toString);
     }
 
     @Test
