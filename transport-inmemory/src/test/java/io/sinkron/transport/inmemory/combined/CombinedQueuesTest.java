@@ -1,11 +1,11 @@
 package io.sinkron.transport.inmemory.combined;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Effort;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.transport.inmemory.sim.SeedSweep;
+import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.LongStream;
@@ -47,8 +47,14 @@ class CombinedQueuesTest {
     /** A store that keeps the rules of an earlier level shows that the checks can fail. */
     @Test
     @Tag("slow")
-    void theChecksFindThatPrioritiesReorderAGroupAtLevelThree() {
-        assertBroken(Rule.GROUPS_KEEP_THEIR_ORDER, FeatureLevel.V3);
+    void theChecksFindTheFaultsOfLevelThree() {
+        assertBroken(
+                FeatureLevel.V3,
+                EnumSet.of(
+                        Rule.EVERYTHING_DRAINS,
+                        Rule.OLD_VERSIONS_ARE_REPLACED,
+                        Rule.GROUPS_KEEP_THEIR_ORDER,
+                        Rule.DEAD_LETTER_QUEUES_EXIST));
     }
 
     @Test
@@ -66,13 +72,17 @@ class CombinedQueuesTest {
     @Test
     @Tag("slow")
     void theChecksFindThatABusyKeyStarvesAtLevelFour() {
-        assertBroken(Rule.BUSY_KEYS_ARE_DELIVERED, FeatureLevel.V4);
+        assertBroken(FeatureLevel.V4, EnumSet.of(Rule.BUSY_KEYS_ARE_DELIVERED));
     }
 
-    private static void assertBroken(Rule rule, int level) {
-        assertTrue(LongStream.range(0, 100)
-                .mapToObj(i -> CombinedRun.breaches(2 * i + 1, level, new Coverage()))
-                .anyMatch(breaches -> breaches.containsKey(rule)));
+    private static void assertBroken(int level, Set<Rule> unbroken) {
+        for (long seed = 1; seed < 200 && !unbroken.isEmpty(); seed += 2) {
+            Map<Rule, String> breaches = CombinedRun.breaches(seed, level, new Coverage());
+            if (unbroken.removeAll(breaches.keySet())) {
+                System.out.println("seed " + seed + " at level " + level + ": " + breaches);
+            }
+        }
+        assertEquals(Set.of(), unbroken);
     }
 
     private static void assertNoBreach(long seed, Coverage coverage) {

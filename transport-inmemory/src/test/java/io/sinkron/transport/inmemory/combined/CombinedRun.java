@@ -10,6 +10,7 @@ import io.sinkron.queue.MessageState;
 import io.sinkron.queue.QueueService;
 import io.sinkron.queue.QueueStats;
 import io.sinkron.queue.QueuedMessage;
+import io.sinkron.spi.QueueOp;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -17,6 +18,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -61,7 +63,9 @@ final class CombinedRun {
                 draws.chance(0.3) ? 3 : 1,
                 seed,
                 options -> isExternal ? SimulatedNodes.withExternalQueues(options) : options)) {
-            cluster.store().queueRulesOf(level);
+            cluster.store()
+                    .queueRulesOf(
+                            level, level < FeatureLevel.V4 ? CombinedRun::belowLevelFour : UnaryOperator.identity());
             Shop shop = new Shop(cluster, draws, coverage, cluster.addClient(), isExternal);
             CombinedRun run = new CombinedRun(shop);
             run.work();
@@ -78,10 +82,19 @@ final class CombinedRun {
         }
     }
 
+    /** Below level 4, a store takes versions and exchanges for plain sends, and fails to create a dead-letter queue. */
+    private static QueueOp belowLevelFour(QueueOp operation) {
+        return switch (operation) {
+            case QueueOp.Enqueue send -> new QueueOp.Enqueue(send.messages(), send.remember(), send.nonce());
+            case QueueOp.Configure configure when configure.isOnlyIfAbsent() -> new QueueOp.ForgetMoves(List.of());
+            default -> operation;
+        };
+    }
+
     /** Checks only the progress of a message behind a throttled tenant's backlog, which few seeds build up. */
     static Map<Rule, String> breachesBehindThrottled(long seed, int level) {
         try (SimulatedNodes cluster = new SimulatedNodes(1, seed, SimulatedNodes::withExternalQueues)) {
-            cluster.store().queueRulesOf(level);
+            cluster.store().queueRulesOf(level, UnaryOperator.identity());
             Shop shop = new Shop(cluster, new Draws(seed), new Coverage(), cluster.addClient(), true);
             CombinedRun run = new CombinedRun(shop);
             shop.isThrottling = true;
