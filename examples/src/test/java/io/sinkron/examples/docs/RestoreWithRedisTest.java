@@ -17,6 +17,8 @@ import io.sinkron.examples.testkit.LocalRedis;
 import io.sinkron.examples.testkit.Program;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.MessageQueue;
+import io.sinkron.transport.netty.NettyTransport;
+import io.sinkron.transport.netty.TlsOptions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -36,8 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the commands of "Back up and restore" in backup.md, in the page's order, for a cluster that keeps its messages
- * and cache values in a real Redis. The cluster has one member, and the page's paths and addresses are replaced by the
- * test's own.
+ * and cache values in a real Redis. The cluster has one member, and the page's absolute paths and its addresses are
+ * replaced by the test's own. The commands run in the directory of the credentials, with their options for TLS.
  */
 @Tag("slow")
 @Timeout(300)
@@ -55,8 +57,10 @@ class RestoreWithRedisTest {
     private String http;
 
     @BeforeEach
-    void startRedis() throws IOException {
+    void startRedisAndCreateCredentials() throws Exception {
         redis = LocalRedis.start();
+        chooseAddresses();
+        run("sinkron credentials . --hosts 127.0.0.1");
         Files.createDirectories(folder.resolve("backup"));
     }
 
@@ -72,9 +76,9 @@ class RestoreWithRedisTest {
 
     @Test
     void theRestoredClusterServesTheMessagesAndValuesInRedis() throws Exception {
-        chooseAddresses();
-        Program old = start("server", "--id", "n1", "--peers", "n1=" + address, "--data-dir", folder + "/old");
-        awaitReady(old);
+        run("sinkron server --id n1 --peers n1=" + address + " --data-dir old --token-file tokens"
+                + " --tls-cert member.crt --tls-key member.key --tls-ca ca.crt");
+        Program old = programs.getLast();
         try (Sinkron client = connect()) {
             payments(client).send("before the backup");
             save(cache(client, "stock"), "pears", "7", PutOptions.DEFAULT);
@@ -121,9 +125,9 @@ class RestoreWithRedisTest {
                 .toList();
         assertFalse(commands.isEmpty(), () -> "no commands under " + heading);
         for (String command : commands) {
-            boolean needsUrl = command.matches("sinkron (?!server |cluster restore ).*");
-            run((command.replaceAll(" --(url|tls-\\w+|token-file) \\S+", "")
-                            + (needsUrl ? " --url http://" + http : ""))
+            boolean lacksUrl = command.matches("sinkron (?!server |cluster restore |.* --url ).*");
+            run((command + (lacksUrl ? " --url https://10.0.0.1:8081 --tls-ca ca.crt" : ""))
+                    .replace("10.0.0.1:8081", http)
                     .replaceAll("SINKRON_PEERS=\\S+", "SINKRON_PEERS=n1=" + address)
                     .replace(" /backup/", " " + folder + "/backup/")
                     .replace(" /var/lib/sinkron/", " " + folder + "/"));
@@ -161,7 +165,8 @@ class RestoreWithRedisTest {
     private Program start(String... arguments) throws IOException {
         Map<String, String> variables = new HashMap<>(environment);
         variables.putAll(Map.of("SINKRON_REDIS", redis.uri(), "SINKRON_HTTP", http));
-        Program program = Program.start(variables, arguments);
+        List<String> inFolder = List.of("sh", "-c", "cd \"$0\" && exec \"$@\"", folder.toString());
+        Program program = Program.start(inFolder, variables, arguments);
         programs.add(program);
         return program;
     }
@@ -175,7 +180,12 @@ class RestoreWithRedisTest {
     }
 
     private Sinkron connect() throws IOException {
-        Sinkron client = Sinkron.client().servers(List.of(address)).start();
+        TlsOptions tls =
+                new TlsOptions(folder.resolve("client.crt"), folder.resolve("client.key"), folder.resolve("ca.crt"));
+        Sinkron client = Sinkron.client()
+                .servers(List.of(address))
+                .transport(NettyTransport.create(tls))
+                .start();
         try {
             client.awaitReady(PATIENCE);
             return client;
