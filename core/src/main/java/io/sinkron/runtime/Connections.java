@@ -10,6 +10,7 @@ import io.sinkron.node.Machine;
 import io.sinkron.node.NodeEffect;
 import io.sinkron.spi.Connection;
 import io.sinkron.spi.Message;
+import io.sinkron.spi.VersionRange;
 import io.sinkron.wire.ClientWire;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -55,8 +56,8 @@ final class Connections implements Connection.Listener {
         this.turnHere = turnHere;
     }
 
-    Connection.Context context(String cluster) {
-        return new Connection.Context(cluster, new ClientWire(), this);
+    Connection.Context context(String cluster, VersionRange versions) {
+        return new Connection.Context(cluster, new ClientWire(versions), this);
     }
 
     private Link link(Connection connection) {

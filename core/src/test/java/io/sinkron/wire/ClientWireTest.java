@@ -21,7 +21,6 @@ import io.sinkron.spi.Message;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** The messages between clients and members: their frozen encodings, and bytes that are nearly one. */
@@ -51,19 +50,11 @@ class ClientWireTest {
     }
 
     @Test
-    void aMemberOfVersionFiveGetsThePlainChangeInPlaceOfANewOne() {
-        Bytes value = Bytes.utf8("v");
-        Map.<Change, Change>of(
-                        new Change.RemoveAndClaim(9), new Change.Remove(),
-                        new Change.Replace(value, 9, true), new Change.Replace(value, 9))
-                .forEach((change, plain) -> {
-                    Message message = new LoanMessage.Decided(1, 2, change);
-                    assertArrayEquals(
-                            wire.encode(new LoanMessage.Decided(1, 2, plain), ClientVersion.V5),
-                            wire.encode(message, ClientVersion.V5));
-                    ByteBuffer newer = ByteBuffer.wrap(wire.encode(message, ClientVersion.V6));
-                    assertThrows(MalformedMessageException.class, () -> wire.decode(newer, ClientVersion.V5));
-                });
+    void aClientOfVersionFiveCannotSendALaterChange() {
+        for (Change change : List.of(new Change.RemoveAndClaim(9), new Change.Replace(Bytes.utf8("v"), 9, true))) {
+            ByteBuffer newer = ByteBuffer.wrap(wire.encode(new LoanMessage.Decided(1, 2, change), ClientVersion.V6));
+            assertThrows(MalformedMessageException.class, () -> wire.decode(newer, ClientVersion.V5));
+        }
     }
 
     @Test

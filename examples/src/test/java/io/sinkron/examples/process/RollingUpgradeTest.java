@@ -68,9 +68,10 @@ class RollingUpgradeTest {
                         : new ServerProcesses(directory, release.code(), options);
                 ClientLoad released =
                         new ClientLoad(release.jar() + File.pathSeparator + CLASSES, started.addresses());
-                ClientLoad present = new ClientLoad(CLASSES, started.addresses())) {
+                // The members of older releases refuse a present client.
+                ClientLoad present = release == Release.LATEST ? new ClientLoad(CLASSES, started.addresses()) : null) {
             servers = started;
-            clients = List.of(released, present);
+            clients = present == null ? List.of(released) : List.of(released, present);
             List<ApiCaller> nodes = IntStream.range(0, ServerProcesses.COUNT)
                     .mapToObj(servers::node)
                     .toList();

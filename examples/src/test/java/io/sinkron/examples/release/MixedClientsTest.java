@@ -1,12 +1,14 @@
 package io.sinkron.examples.release;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.FreePorts;
 import io.sinkron.Sinkron;
+import io.sinkron.SinkronException;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.examples.api.RedriveScenarios;
-import io.sinkron.examples.testkit.LocalNodes;
 import io.sinkron.examples.testkit.Program;
 import io.sinkron.examples.testkit.Release;
 import io.sinkron.queue.PurgeOptions;
@@ -63,9 +65,14 @@ class MixedClientsTest {
 
     @Test
     @Tag("long")
-    void presentClientsWorkWithMembersOfTheOldestRelease() throws Exception {
-        String result = tour(Release.V0_9_0.code(), PRESENT_CLIENT, Release.V0_9_0.level());
-        assertTrue(result.startsWith("level " + Release.V0_9_0.level() + " by "), result);
+    void membersBeforeThePreviousReleaseRefuseAPresentClient() throws Exception {
+        String address = "127.0.0.1:" + FreePorts.next();
+        try (Program _ = serve(Release.V1_1_0.code(), address);
+                Sinkron client = Sinkron.client().servers(address).start()) {
+            String said = assertThrows(SinkronException.class, () -> client.awaitReady(Duration.ofSeconds(5)))
+                    .getMessage();
+            assertTrue(said.contains("incompatible releases"), said);
+        }
     }
 
     /** Returns a command for Java 17 with a release's library and the tour of its commit, which calls its internals. */
@@ -93,23 +100,24 @@ class MixedClientsTest {
                 .replace(", waiting.stats().settings()", named.formatted("waiting") + "waiting.stats().settings()");
     }
 
+    /** Starts a cluster of one member with this code, and waits until it serves. */
+    private Program serve(List<String> member, String address) throws Exception {
+        String http = "127.0.0.1:" + FreePorts.next();
+        String[] options = {"server", "--id=n1", "--peers=n1=" + address, "--http=" + http, "--data-dir=" + folder};
+        Program server = Program.start(List.of(), member, Map.of(), options);
+        try {
+            server.awaitLine(line -> line.startsWith("ready "), PATIENCE);
+            return server;
+        } catch (Throwable failed) {
+            server.close();
+            throw failed;
+        }
+    }
+
     /** Returns the last line of a {@link ClientTour}, which names the cluster's level and the clients' code. */
     private String tour(List<String> member, List<String> client, int level) throws Exception {
-        List<Integer> ports = LocalNodes.freePorts(2);
-        String address = "127.0.0.1:" + ports.get(0);
-        String[] options = {
-            "server",
-            "--id",
-            "n1",
-            "--peers",
-            "n1=" + address,
-            "--http",
-            "127.0.0.1:" + ports.get(1),
-            "--data-dir",
-            folder.toString()
-        };
-        try (Program server = Program.start(List.of(), member, Map.of(), options)) {
-            server.awaitLine(line -> line.startsWith("ready "), PATIENCE);
+        String address = "127.0.0.1:" + FreePorts.next();
+        try (Program server = serve(member, address)) {
             try (Program tour = Program.start(List.of(), client, Map.of(), address, String.valueOf(level))) {
                 assertEquals(0, tour.await(PATIENCE), () -> String.join("\n", tour.err()) + server.out());
                 try (Sinkron present = ClientTour.connect(address)) {

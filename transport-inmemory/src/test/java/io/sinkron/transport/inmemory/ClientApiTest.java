@@ -13,6 +13,7 @@ import io.sinkron.NodeId;
 import io.sinkron.Sinkron;
 import io.sinkron.UnavailableException;
 import io.sinkron.cluster.Setting;
+import io.sinkron.common.ClientVersion;
 import io.sinkron.lock.DeadlockException;
 import io.sinkron.lock.LockHandle;
 import io.sinkron.lock.LockRequest;
@@ -226,6 +227,14 @@ class ClientApiTest {
 
         Sinkron far = pod("far", new Release(network.transport(NodeId.of("far")), new VersionRange(3, 4)));
         await(() -> far.cluster().reasonsNotReady().toString().contains("3 to 4"));
+    }
+
+    @Test
+    void aClientDoesNotUseAMemberOfVersionFive() throws Exception {
+        VersionRange old = new VersionRange(ClientVersion.V5, ClientVersion.V5);
+        pod("n1", new Release(network.transport(N1), old)).awaitReady(PATIENCE);
+        Sinkron client = pod("present", network.transport(NodeId.of("present")));
+        await(() -> client.cluster().reasonsNotReady().toString().contains("this client knows 6 to"));
     }
 
     /** The transport of a release whose clients' messages have other versions, all with today's encoding. */
