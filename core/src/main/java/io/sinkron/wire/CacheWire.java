@@ -67,7 +67,7 @@ public final class CacheWire {
     private static final int AUDIT_QUERY = 111;
     private static final int AUDIT_REPLY = 112;
     private static final int INTEREST = 113;
-    private static final int CHANGED = 114;
+    // 114 was a message of the feature levels up to 3.
     private static final int SETTLE = 115;
     private static final int SETTLED = 116;
     private static final int NUMBERED_CHANGE = 117;
@@ -146,16 +146,13 @@ public final class CacheWire {
                         .varint(m.generation())
                         .varint(m.sequence())
                         .varint(m.idleNanos());
-            case Changed m -> {
-                boolean isNumbered = m.sequence() > 0;
-                head(out, isNumbered ? NUMBERED_CHANGE : CHANGED, m)
+            case Changed m ->
+                head(out, NUMBERED_CHANGE, m)
                         .varint(m.version())
                         .u8(m.kind().ordinal())
-                        .varint(m.generation());
-                if (isNumbered) {
-                    out.varint(m.sequence()).bool(m.evicted());
-                }
-            }
+                        .varint(m.generation())
+                        .varint(m.sequence())
+                        .bool(m.evicted());
         }
     }
 
@@ -189,15 +186,11 @@ public final class CacheWire {
                 : new CacheMessage.Settled(epoch, round, version, keys);
     }
 
-    private static Changed readChanged(int type, long epoch, Bytes key, WireReader in)
-            throws MalformedMessageException {
+    private static Changed readChanged(long epoch, Bytes key, WireReader in) throws MalformedMessageException {
         long version = natural(in, "version");
         ChangeKind kind = CHANGES[index(in, "kind", CHANGES.length)];
         long generation = natural(in, "generation");
-        return type == CHANGED
-                ? new Changed(epoch, key, version, kind, generation)
-                : new Changed(
-                        epoch, key, version, kind, generation, in.varint("sequence", 1, Long.MAX_VALUE), in.bool());
+        return new Changed(epoch, key, version, kind, generation, in.varint("sequence", 1, Long.MAX_VALUE), in.bool());
     }
 
     private static CacheMessage readChangesSent(long epoch, Bytes key, WireReader in) throws MalformedMessageException {
@@ -257,7 +250,8 @@ public final class CacheWire {
             case INTEREST -> readInterest(epoch, key, in);
             case SETTLE, SETTLED -> readSettle(type, epoch, key, in);
             case CHANGES_SENT -> readChangesSent(epoch, key, in);
-            default -> readChanged(type, epoch, key, in);
+            case NUMBERED_CHANGE -> readChanged(epoch, key, in);
+            default -> throw in.malformed("no cache message has the type " + type);
         };
     }
 

@@ -199,7 +199,14 @@ class CacheWireProperties {
             case 15 -> new CacheMessage.AuditQuery(epoch, key, number);
             case 16 -> new CacheMessage.Interest(epoch, number, flag ? List.of("", "ä") : List.of());
             case 17 ->
-                new CacheMessage.Changed(epoch, key, number, flag ? ChangeKind.CREATED : ChangeKind.REMOVED, epoch);
+                new CacheMessage.Changed(
+                        epoch,
+                        key,
+                        number,
+                        flag ? ChangeKind.CREATED : ChangeKind.REMOVED,
+                        epoch,
+                        Math.max(1, number),
+                        flag);
             default ->
                 new CacheMessage.AuditReply(
                         epoch,

@@ -18,7 +18,9 @@ public sealed interface CacheMessage extends Message {
     long epoch();
 
     /** Returns the key that the message concerns; empty if there is none. */
-    Bytes key();
+    default Bytes key() {
+        return Bytes.EMPTY;
+    }
 
     /** Asks the home for a copy, to read the line. */
     record BusRd(long epoch, Bytes key, long request) implements CacheMessage {}
@@ -110,11 +112,6 @@ public sealed interface CacheMessage extends Message {
                 throw new IllegalArgumentException(regions.size() + " caches, at most " + MAX_REGIONS + " are allowed");
             }
         }
-
-        @Override
-        public Bytes key() {
-            return Bytes.EMPTY;
-        }
     }
 
     /**
@@ -131,11 +128,6 @@ public sealed interface CacheMessage extends Message {
         public Changed {
             Objects.requireNonNull(kind, "kind");
         }
-
-        /** Creates a notification of the feature levels up to 3. */
-        public Changed(long epoch, Bytes key, long version, ChangeKind kind, long generation) {
-            this(epoch, key, version, kind, generation, 0, false);
-        }
     }
 
     /**
@@ -145,12 +137,7 @@ public sealed interface CacheMessage extends Message {
      * @param sequence that of the sender's last {@link Changed} to the receiver
      * @param idleNanos the time since the sender's last write; {@link Long#MAX_VALUE} if there was none
      */
-    record ChangesSent(long epoch, long generation, long sequence, long idleNanos) implements CacheMessage {
-        @Override
-        public Bytes key() {
-            return Bytes.EMPTY;
-        }
-    }
+    record ChangesSent(long epoch, long generation, long sequence, long idleNanos) implements CacheMessage {}
 
     /**
      * Prepares a step of eviction: see {@link MemoryTrimmer}.
@@ -166,11 +153,6 @@ public sealed interface CacheMessage extends Message {
         public Settle {
             candidates = List.copyOf(candidates);
         }
-
-        @Override
-        public Bytes key() {
-            return Bytes.EMPTY;
-        }
     }
 
     /**
@@ -183,11 +165,6 @@ public sealed interface CacheMessage extends Message {
         /** Takes an immutable copy. */
         public Settled {
             used = List.copyOf(used);
-        }
-
-        @Override
-        public Bytes key() {
-            return Bytes.EMPTY;
         }
     }
 

@@ -176,15 +176,6 @@ public final class Ring {
         return shares;
     }
 
-    /**
-     * {@return the position of a key on the circle}
-     *
-     * @param key a queue or a cache key
-     */
-    public long position(String key) {
-        return XxHash64.hash(key, seed);
-    }
-
     private NodeId ownerAt(long position) {
         if (members.isEmpty()) {
             throw new IllegalStateException(

@@ -46,6 +46,11 @@ record CacheParts<K, V>(
         return lines.platform().nanos();
     }
 
+    /** Begins a step of the library's own, which has the cache's timeout however much time its call has left. */
+    Operation<?> begin() {
+        return lines.begin(config.timeout());
+    }
+
     /** Returns the time to live of a loaded value, 0 for ever. Another node may have set {@code keepLoaded}. */
     long loadedMillis() {
         return (generation.keepsLoaded() ? config.timeToLive() : config.loadedTimeToLive()).toMillis();

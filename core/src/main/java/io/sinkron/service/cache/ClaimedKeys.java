@@ -60,10 +60,7 @@ final class ClaimedKeys<K, V> {
                 .thenCompose(row -> {
                     Updater deciding = (present, now) ->
                             row.isPresent() ? new Change.Remove() : parts.marked(present.orElseThrow(), 0);
-                    return parts.generation()
-                            .write(
-                                    parts.lines().begin(parts.config().timeout()),
-                                    parts.update(line, deciding.onlyIf(version)));
+                    return parts.generation().write(parts.begin(), parts.update(line, deciding.onlyIf(version)));
                 })
                 .thenApply(answer -> Refusals.expect(answer, Answer.class));
     }

@@ -78,11 +78,13 @@ record WriterClaim(
             Updater updater = new Updater.UnderClaim(version, change);
             request = new Update(line, updater, parts.lines().maxValueBytes(), durability, remember);
         }
-        return insisting(() -> parts.generation().write(ownCall(), request).thenApply(answer -> switch (answer) {
-            case ClaimLost _, Outdated _ -> 0L;
-            case Updated updated -> updated.repeated() ? 0L : updated.version();
-            default -> Refusals.expect(answer, Written.class).version();
-        }));
+        return insisting(() -> parts.generation()
+                .write(parts.begin().prepaid(), request)
+                .thenApply(answer -> switch (answer) {
+                    case ClaimLost _, Outdated _ -> 0L;
+                    case Updated updated -> updated.repeated() ? 0L : updated.version();
+                    default -> Refusals.expect(answer, Written.class).version();
+                }));
     }
 
     /**
@@ -108,7 +110,7 @@ record WriterClaim(
 
     /** Discards what others may have loaded after the claim was lost, and before the writer had returned. */
     CompletableFuture<Void> evict() {
-        return insisting(() -> evict(ownCall(), 0));
+        return insisting(() -> evict(parts.begin().prepaid(), 0));
     }
 
     /** @param awaited the version of the claim that this eviction has waited for; 0 for none */
@@ -170,9 +172,5 @@ record WriterClaim(
 
     private <T> CompletableFuture<T> again(Supplier<CompletableFuture<T>> step) {
         return parts.lines().pause(PAUSE.toNanos()).thenCompose(later -> insisting(step));
-    }
-
-    private Operation<?> ownCall() {
-        return parts.lines().begin(parts.config().timeout()).prepaid();
     }
 }
