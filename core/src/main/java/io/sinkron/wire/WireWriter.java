@@ -5,18 +5,25 @@ import io.sinkron.NodeId;
 import io.sinkron.common.FeatureLevel;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 
 /**
  * Writes the primitives of the binary format into a growing array: unsigned LEB128 varints, zig-zag for signed numbers,
- * big-endian for fixed ones, and a varint length before bytes, texts and lists. Not thread-safe; reusable after
- * {@link #reset}.
+ * big-endian for fixed ones, and a varint length before bytes, texts and lists. Long bytes stay out of that array, so
+ * that they are copied only once, into the result. Not thread-safe; reusable after {@link #reset}.
  */
 public final class WireWriter {
     private static final int MAX_BYTES = Integer.MAX_VALUE - 8;
-    private static final int SPARE_SHARE = 16;
+    private static final int LONG_BYTES = 512;
+
+    /** Long bytes, and the position in the buffer at which they belong. */
+    private record Insert(int at, Bytes bytes) {}
+
+    private final List<Insert> inserts = new ArrayList<>(0);
+    private int insertedBytes;
 
     private byte[] buffer;
     private int size;
@@ -45,17 +52,28 @@ public final class WireWriter {
 
     /** Returns the number of bytes written. */
     public int size() {
-        return size;
+        return Math.addExact(size, insertedBytes);
     }
 
     /** Drops the written bytes and keeps the buffer. */
     public void reset() {
         size = 0;
+        inserts.clear();
+        insertedBytes = 0;
     }
 
     /** Returns a copy of the written bytes. */
     public byte[] toByteArray() {
-        return Arrays.copyOf(buffer, size);
+        return inserts.isEmpty() ? Arrays.copyOf(buffer, size) : appendTo(ByteBuffer.allocate(size()));
+    }
+
+    private byte[] appendTo(ByteBuffer out) {
+        int from = 0;
+        for (Insert insert : inserts) {
+            insert.bytes.copyTo(out.put(buffer, from, insert.at - from));
+            from = insert.at;
+        }
+        return out.put(buffer, from, size - from).array();
     }
 
     /** Returns a copy of the written bytes. */
@@ -65,9 +83,7 @@ public final class WireWriter {
 
     /** Returns the written bytes behind their length in eight bytes, in one copy: a block of a stream. */
     public Bytes toBlock() {
-        byte[] block = new byte[Long.BYTES + size];
-        ByteBuffer.wrap(block).putLong(size).put(buffer, 0, size);
-        return Bytes.wrap(block);
+        return Bytes.wrap(appendTo(ByteBuffer.allocate(Long.BYTES + size()).putLong(size())));
     }
 
     /** Writes one byte, the low eight bits. */
@@ -112,9 +128,14 @@ public final class WireWriter {
     public WireWriter bytes(Bytes value) {
         int length = value.size();
         varint(length);
-        room(length);
-        value.copyTo(buffer, size);
-        size += length;
+        if (length >= LONG_BYTES) {
+            inserts.add(new Insert(size, value));
+            insertedBytes = Math.addExact(insertedBytes, length);
+        } else {
+            room(length);
+            value.copyTo(buffer, size);
+            size += length;
+        }
         return this;
     }
 
@@ -158,21 +179,10 @@ public final class WireWriter {
         return true;
     }
 
-    /**
-     * Makes room for this many more bytes in one step. For large messages of known size: otherwise the buffer is
-     * doubled repeatedly, and copied each time.
-     */
-    public WireWriter expect(long more) {
-        room((int) Math.min(more, MAX_BYTES - size));
-        return this;
-    }
-
-    /** After long bytes, usually only something short follows, which must not double the buffer. */
     private void room(int more) {
         if (buffer.length - size < more) {
             long needed = (long) size + more;
-            buffer = Arrays.copyOf(buffer, (int)
-                    Math.min(MAX_BYTES, Math.max(2L * buffer.length, needed + needed / SPARE_SHARE)));
+            buffer = Arrays.copyOf(buffer, (int) Math.min(MAX_BYTES, Math.max(2L * buffer.length, needed)));
         }
     }
 

@@ -61,6 +61,22 @@ class WirePrimitivesProperties {
         in.end();
     }
 
+    @Property(tries = 100)
+    void longAndShortBytesKeepTheirOrder(@ForAll @Size(max = 8) List<@IntRange(max = 2_000) Integer> lengths)
+            throws MalformedMessageException {
+        List<Bytes> parts = lengths.stream()
+                .map(length -> Bytes.utf8(length.toString().repeat(length / 3)))
+                .toList();
+        WireWriter out = new WireWriter().bytes(Bytes.wrap(new byte[5_000]));
+        out.reset();
+        out.list(parts, WireWriter::bytes);
+        WireReader in = new WireReader(out.toBlock());
+        assertEquals(out.size(), in.fixed64());
+        assertEquals(out.size(), in.remaining());
+        assertEquals(parts, in.list(1, WireReader::bytes));
+        assertEquals(parts, new WireReader(out.toBytes()).list(1, WireReader::bytes));
+    }
+
     @Property(tries = 2000)
     void arbitraryBytesAreAVarintInItsShortestFormOrMalformed(@ForAll @Size(min = 1, max = 12) byte[] bytes) {
         WireReader in = new WireReader(Bytes.wrap(bytes));

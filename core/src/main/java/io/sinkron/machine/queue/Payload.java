@@ -36,13 +36,13 @@ public final class Payload {
     private @Nullable Bytes body;
     private Map<String, String> headers = Map.of();
 
-    /** Creates a payload that is in memory. */
+    /** Creates a payload that is in memory. A body that is part of a larger array is copied, so as not to keep that array. */
     public Payload(Bytes body, Map<String, String> headers) {
         int encoded = Integer.BYTES + body.size();
         for (Bytes text : texts(headers)) {
             encoded += Integer.BYTES + text.size();
         }
-        this.body = body;
+        this.body = Bytes.wrap(body.array());
         this.headers = headers;
         this.length = encoded;
         this.countedBytes = (int) MessageBytes.of(body, headers, Optional.empty());

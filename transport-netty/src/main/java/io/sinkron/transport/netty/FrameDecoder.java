@@ -14,7 +14,8 @@ import java.util.zip.CRC32C;
  * so nothing is collected for it. Until {@link #admitted} the limit is that of a handshake.
  *
  * <p>Each read is copied to the heap at once, so an incomplete frame holds no direct memory. The frame's array grows
- * with the bytes that arrive, and not with the length that the sender announces.
+ * with the bytes that arrive, and not with the length that the sender announces. Only a length that an earlier
+ * frame has reached is allocated at once.
  */
 final class FrameDecoder extends ByteToMessageDecoder {
     private static final byte[] NOTHING = new byte[0];
@@ -28,6 +29,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
 
     private byte[] content = NOTHING;
     private int arrivedBytes;
+    private int longestBytes;
 
     /** After a bad frame nothing tells where the next one begins, so the rest of the stream is dropped. */
     private boolean isBroken;
@@ -87,7 +89,8 @@ final class FrameDecoder extends ByteToMessageDecoder {
     private boolean collect(ByteBuf in, int contentBytes) {
         int taken = Math.min(in.readableBytes(), contentBytes - arrivedBytes);
         if (arrivedBytes + taken > content.length) {
-            content = Arrays.copyOf(content, (int) Math.min(contentBytes, 2L * (arrivedBytes + taken)));
+            long trusted = Math.max(longestBytes, 2L * (arrivedBytes + taken));
+            content = Arrays.copyOf(content, (int) Math.min(contentBytes, trusted));
         }
         in.readBytes(content, arrivedBytes, taken);
         arrivedBytes += taken;
@@ -101,6 +104,7 @@ final class FrameDecoder extends ByteToMessageDecoder {
             throw broken("a frame's checksum is wrong; if this repeats, check the network for corrupted data");
         }
         Frame frame = new Frame(content);
+        longestBytes = Math.max(longestBytes, content.length);
         header.clear();
         content = NOTHING;
         arrivedBytes = 0;

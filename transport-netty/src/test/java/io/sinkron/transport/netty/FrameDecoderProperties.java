@@ -115,6 +115,14 @@ class FrameDecoderProperties {
     }
 
     @Example
+    void aFrameIsAllocatedAtOnceOnlyUpToTheLengthOfAnEarlierOne() {
+        EmbeddedChannel decoder = decoder();
+        decoder.writeInbound(Unpooled.wrappedBuffer(pack(List.of(new byte[3_000]))));
+        decoder.writeInbound(Unpooled.wrappedBuffer(pack(List.of(new byte[LIMIT / 2])), 0, 100));
+        assertEquals(3_000, decoder.pipeline().get(FrameDecoder.class).heldBytes(), 20);
+    }
+
+    @Example
     void theEndOfTlsClosesTheConnection() {
         EmbeddedChannel decoder = decoder();
         decoder.pipeline().fireUserEventTriggered(SslCloseCompletionEvent.SUCCESS);
