@@ -120,6 +120,18 @@ public interface Disk extends AutoCloseable {
         void write(long offset, ByteBuffer from) throws IOException;
 
         /**
+         * Grows the file without writing to it, if the system can do so. The new part reads as zeros, and its space is
+         * reserved as if they had been written. A sync is slower after the first write to each of its blocks.
+         *
+         * @param size the new size in bytes
+         * @return whether the file has that size now; if not, it may have grown by less
+         * @throws IOException if the file was closed, or the disk fails
+         */
+        default boolean allocate(long size) throws IOException {
+            return false;
+        }
+
+        /**
          * Makes content and size durable (fdatasync where the platform has it).
          *
          * @throws IOException if that fails; the content that was not forced before is then unknown

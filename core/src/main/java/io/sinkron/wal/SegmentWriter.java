@@ -226,12 +226,15 @@ final class SegmentWriter {
             // planted: raft-09
             file.force();
             dirty = false;
-            syncedTo = RecordFormat.place(segment, buffer.offset());
+            long end = RecordFormat.place(segment, buffer.offset());
+            files.synced(end - syncedTo);
+            syncedTo = end;
         }
     }
 
     /** Prepares a bounded part of the next segment. Called when there is time: after a sync. */
     void prepareNext() throws IOException {
+        files.zeroAhead(file, buffer.offset());
         files.prepare(segment + 1, buffer.offset());
     }
 

@@ -12,9 +12,12 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 class FileDiskTest {
@@ -36,6 +39,23 @@ class FileDiskTest {
         Path file = Files.createFile(directory.resolve("file"));
         IOException refused = assertThrows(IOException.class, () -> FileDisk.open(file));
         assertTrue(refused.getMessage().contains(file.toString()), refused.getMessage());
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void anAllocatedFileKeepsItsContentAndGetsZerosWhoseSpaceIsReserved() throws Exception {
+        byte[] expected = Arrays.copyOf(new byte[] {1, 2, 3}, 1 << 20);
+        try (FileDisk disk = FileDisk.open(directory.resolve("with space"));
+                Disk.File file = disk.open("one", true)) {
+            file.write(0, ByteBuffer.wrap(expected, 0, 3));
+            assertTrue(file.allocate(expected.length));
+        }
+        Path path = directory.resolve("with space/one");
+        assertArrayEquals(expected, Files.readAllBytes(path));
+        try (BufferedReader usage =
+                new ProcessBuilder("du", "-k", path.toString()).start().inputReader(StandardCharsets.UTF_8)) {
+            assertTrue(Long.parseLong(usage.readLine().split("\\s", 2)[0]) >= 1_024);
+        }
     }
 
     @Test

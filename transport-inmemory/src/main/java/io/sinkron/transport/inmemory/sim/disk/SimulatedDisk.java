@@ -31,6 +31,7 @@ public final class SimulatedDisk implements Disk {
     private int starts;
     private long operations;
     private long forces;
+    private long writtenBytes;
     private final DiskFaults faults = new DiskFaults();
 
     /** The fate of unforced content when a force fails. In both cases, a later force reports success and changes nothing. */
@@ -361,6 +362,11 @@ public final class SimulatedDisk implements Disk {
         return forces;
     }
 
+    /** {@return how many bytes have been written, including those that were overwritten or lost} */
+    public long writtenBytes() {
+        return writtenBytes;
+    }
+
     /**
      * Returns a disk in the same state that goes its own way. Its lock is free, no faults wait, and it has no
      * limit of space.
@@ -447,6 +453,7 @@ public final class SimulatedDisk implements Disk {
             int fits = (int) Math.min(whole, room(offset, wanted));
             byte[] bytes = new byte[fits];
             from.get(bytes);
+            writtenBytes += fits;
             if (fits > 0) {
                 file.write(Math.toIntExact(offset), bytes, faults.takeLanding());
             }
@@ -482,6 +489,16 @@ public final class SimulatedDisk implements Disk {
             }
             forces++;
             file.force();
+        }
+
+        @Override
+        public boolean allocate(long size) throws IOException {
+            int growth = Math.toIntExact(size - size());
+            if (room(file.size(), growth) < growth) {
+                return false;
+            }
+            truncate(size);
+            return true;
         }
 
         @Override
