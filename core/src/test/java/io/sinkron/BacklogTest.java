@@ -234,10 +234,10 @@ class BacklogTest {
     }
 
     @Test
-    void aReceiveReadsNoMoreThanFourMebibytes() throws Exception {
+    void aReceiveReadsNoMoreThanAMebibyte() throws Exception {
         try (Sinkron node = start()) {
             send(queue(node, "jobs"), 0, COUNT);
-            assertEquals(1, queue(node, "jobs").receive(COUNT, WAIT).size() * BODY / (double) (4 << 20), 0.02);
+            assertEquals(1, queue(node, "jobs").receive(COUNT, WAIT).size() * BODY / (double) (1 << 20), 0.02);
         }
     }
 

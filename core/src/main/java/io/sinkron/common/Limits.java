@@ -75,6 +75,12 @@ public final class Limits {
      */
     public static final int MAX_SEND_BYTES = 6 << 20;
 
+    /**
+     * The most bytes of messages that a subscription prefetches, and gets in one answer. It is more than a command of
+     * sends holds, so that a consumer can catch up with its senders.
+     */
+    public static final int MAX_PREFETCH_BYTES = 4 << 20;
+
     /** The most headers that a sender may give a message. */
     public static final int MAX_HEADERS = 32;
 

@@ -1,5 +1,7 @@
 package io.sinkron.service.queue;
 
+import io.sinkron.common.Limits;
+import io.sinkron.spi.QueueOp;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -11,7 +13,7 @@ import org.jspecify.annotations.NullMarked;
 @NullMarked
 final class PrefetchWindow {
     /** The maximum total size of the prefetched messages. */
-    static final long MAX_BYTES = 4 << 20;
+    static final long MAX_BYTES = Limits.MAX_PREFETCH_BYTES;
 
     private static final long TARGET_NANOS = HeldMessage.HOLD_NANOS / 2;
 
@@ -31,6 +33,9 @@ final class PrefetchWindow {
 
     private long messageBytes;
 
+    /** The most bytes that the next receive may ask for. */
+    private long answerBytes = QueueOp.PAGE_BYTES;
+
     /** An upper bound on the window, which grows with each message handled since the last {@link #reset}. */
     private int earned;
 
@@ -45,6 +50,19 @@ final class PrefetchWindow {
      */
     void received(int bytes) {
         messageBytes = Math.max(bytes, average(messageBytes, bytes));
+    }
+
+    /**
+     * Records the size and duration of a receive. The next one asks for more than a page only as far as that would
+     * arrive in {@link HeldMessage#HOLD_NANOS}, so that consumers on slow links don't fill their member's buffers.
+     */
+    void answered(long bytes, long nanos) {
+        answerBytes = Math.clamp(bytes * HeldMessage.HOLD_NANOS / Math.max(1, nanos), QueueOp.PAGE_BYTES, MAX_BYTES);
+    }
+
+    /** Returns how many messages of the recent size fit into one answer. */
+    int answerSize() {
+        return (int) Math.max(1, answerBytes / Math.max(1, messageBytes));
     }
 
     /** Records how long a handler took for one message. */

@@ -49,6 +49,18 @@ class PrefetchWindowTest {
     }
 
     @Test
+    void anAnswerGrowsFromOneToFourMebibytesOnlyWhileAnswersArriveQuickly() {
+        window.received(1 << 18);
+        assertEquals(4, window.answerSize());
+        window.answered(1 << 20, 50 * MILLI);
+        assertEquals(8, window.answerSize());
+        window.answered(2 << 20, MILLI);
+        assertEquals(16, window.answerSize());
+        window.answered(4 << 20, 1_000 * MILLI);
+        assertEquals(4, window.answerSize());
+    }
+
+    @Test
     void speedIsUnknownBeforeTheFirstMessage() {
         assertFalse(window.isFast() || window.isTooEarly(1, 1_000 * MILLI));
         window.handled(50 * MILLI);
