@@ -35,7 +35,7 @@ final class BodyReads {
 
     private static final long MAX_STOP_NANOS = Duration.ofSeconds(5).toNanos();
 
-    private record Read(Bodies.Unread unread, List<String> queues, Asker asker) {}
+    private record Read(Bodies.Unread unread, String queue, Asker asker) {}
 
     private final Stores stores;
     private final Outputs outputs;
@@ -51,15 +51,11 @@ final class BodyReads {
         this.outputs = outputs;
     }
 
-    /**
-     * Reads the missing bodies, and then gives the asker a {@link QueueReply.Executed}.
-     *
-     * @param queues the queue of each answer
-     */
-    void read(Bodies.Unread unread, List<String> queues, Asker asker) {
+    /** Reads the missing bodies of one queue's answers, and then gives the asker a {@link QueueReply.Executed}. */
+    void read(Bodies.Unread unread, String queue, Asker asker) {
         List<BodyRef> refs = new ArrayList<>();
         unread.answers().forEach(answer -> refs.addAll(AnswerBodies.missing(answer, unread)));
-        open.put(++lastNumber, new Read(unread, queues, asker));
+        open.put(++lastNumber, new Read(unread, queue, asker));
         outputs.add(new NodeEffect.ReadBodies(lastNumber, refs));
     }
 
@@ -84,16 +80,16 @@ final class BodyReads {
 
     private void giveBack(Read read, long now) {
         List<QueueCommand.Execute> parts = new ArrayList<>();
-        for (int i = 0; i < read.queues.size(); i++) {
-            if (read.unread.answers().get(i) instanceof QueueAnswer.Received received
+        for (QueueAnswer answer : read.unread.answers()) {
+            if (answer instanceof QueueAnswer.Received received
                     && !received.deliveries().isEmpty()) {
                 List<String> receipts = received.deliveries().stream()
                         .map(QueueAnswer.Delivery::receipt)
                         .toList();
-                String queue = read.queues.get(i);
+
                 QueueOp nack = new QueueOp.Nack(receipts, QueueTable.UNDELIVERED, false, "", false);
-                parts.add(
-                        new QueueCommand.Execute(queue, stores.state().queues().epoch(queue), List.of(nack)));
+                parts.add(new QueueCommand.Execute(
+                        read.queue, stores.state().queues().epoch(read.queue), List.of(nack)));
             }
         }
         if (!parts.isEmpty()) {
