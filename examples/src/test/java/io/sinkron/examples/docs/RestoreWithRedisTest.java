@@ -1,6 +1,7 @@
 package io.sinkron.examples.docs;
 
 import static io.sinkron.examples.testkit.Eventually.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,13 +14,16 @@ import io.sinkron.Sinkron;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.Durability;
 import io.sinkron.cache.PutOptions;
+import io.sinkron.examples.cli.Cli;
 import io.sinkron.examples.testkit.LocalRedis;
 import io.sinkron.examples.testkit.Program;
 import io.sinkron.queue.Delivery;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.transport.netty.NettyTransport;
 import io.sinkron.transport.netty.TlsOptions;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,8 +42,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the commands of "Back up and restore" in backup.md, in the page's order, for a cluster that keeps its messages
- * and cache values in a real Redis. The cluster has one member, and the page's absolute paths and its addresses are
- * replaced by the test's own. The commands run in the directory of the credentials, with their options for TLS.
+ * and cache values in a real Redis. The cluster has one member and TLS, and the page's paths and addresses are replaced
+ * by the test's own.
  */
 @Tag("slow")
 @Timeout(300)
@@ -60,7 +64,7 @@ class RestoreWithRedisTest {
     void startRedisAndCreateCredentials() throws Exception {
         redis = LocalRedis.start();
         chooseAddresses();
-        run("sinkron credentials . --hosts 127.0.0.1");
+        run("sinkron credentials " + folder + " --hosts 127.0.0.1");
         Files.createDirectories(folder.resolve("backup"));
     }
 
@@ -76,7 +80,7 @@ class RestoreWithRedisTest {
 
     @Test
     void theRestoredClusterServesTheMessagesAndValuesInRedis() throws Exception {
-        run("sinkron server --id n1 --peers n1=" + address + " --data-dir old --token-file tokens"
+        run("sinkron server --id n1 --peers n1=" + address + " --data-dir " + folder + "/old --token-file tokens"
                 + " --tls-cert member.crt --tls-key member.key --tls-ca ca.crt");
         Program old = programs.getLast();
         try (Sinkron client = connect()) {
@@ -135,7 +139,8 @@ class RestoreWithRedisTest {
     }
 
     private void run(String command) throws Exception {
-        String[] words = command.split(" +", -1);
+        String[] words = command.replaceAll("(--tls-\\w+|--token-file) ", "$0" + folder + "/")
+                .split(" +", -1);
         String[] arguments = Arrays.copyOfRange(words, 1, words.length);
         switch (words[0]) {
             case "export" -> {
@@ -147,28 +152,27 @@ class RestoreWithRedisTest {
             case "redis-cli" -> redis.command(String.join(" ", arguments));
             case "cp" -> assertSucceeds(Program.startCommand(List.of(words), Map.of()));
             default -> {
-                Program program = start(arguments);
+                Map<String, String> variables = new HashMap<>(environment);
+                variables.putAll(Map.of("SINKRON_REDIS", redis.uri(), "SINKRON_HTTP", http));
                 if (arguments[0].equals("server")) {
-                    awaitReady(program);
+                    programs.add(Program.start(variables, arguments));
+                    awaitReady(programs.getLast());
                 } else {
-                    assertSucceeds(program);
-                }
-                if (command.startsWith("sinkron cluster backup")) {
-                    assertTrue(
-                            program.out().get(1).startsWith("not included: the messages and cache entries in Redis"),
-                            program.out()::toString);
+                    call(arguments, variables);
                 }
             }
         }
     }
 
-    private Program start(String... arguments) throws IOException {
-        Map<String, String> variables = new HashMap<>(environment);
-        variables.putAll(Map.of("SINKRON_REDIS", redis.uri(), "SINKRON_HTTP", http));
-        List<String> inFolder = List.of("sh", "-c", "cd \"$0\" && exec \"$@\"", folder.toString());
-        Program program = Program.start(inFolder, variables, arguments);
-        programs.add(program);
-        return program;
+    /** Runs a command in this JVM, because each new one needs about a second to set up TLS. */
+    private static void call(String[] arguments, Map<String, String> variables) {
+        ByteArrayOutputStream output = new ByteArrayOutputStream();
+        PrintStream printer = new PrintStream(output, true, UTF_8);
+        assertEquals(0, Cli.run(arguments, variables, printer, printer), () -> output.toString(UTF_8));
+        if (arguments[1].equals("backup")) {
+            String said = output.toString(UTF_8);
+            assertTrue(said.contains("\nnot included: the messages and cache entries in Redis"), said);
+        }
     }
 
     private static void awaitReady(Program server) throws InterruptedException {
