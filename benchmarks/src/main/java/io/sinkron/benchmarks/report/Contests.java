@@ -48,6 +48,7 @@ final class Contests {
                 busyClients(),
                 queues(),
                 subscription(),
+                Brokers.contest(),
                 handover(),
                 sharedWrites(),
                 invalidations(),

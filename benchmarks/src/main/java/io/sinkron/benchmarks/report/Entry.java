@@ -83,7 +83,10 @@ record Entry(String name, String promise, String type, int size, Jvm jvm, List<P
 
     /** Whether it calls server processes. */
     boolean needsServers() {
-        return needsJavaServers() || type.contains("Etcd") || type.startsWith(Work.PREFIX);
+        return needsJavaServers()
+                || type.contains("Etcd")
+                || type.startsWith(Work.PREFIX)
+                || type.startsWith(Brokers.class.getName());
     }
 
     boolean needsJavaServers() {
@@ -112,6 +115,9 @@ record Entry(String name, String promise, String type, int size, Jvm jvm, List<P
         }
         if (type.contains("Etcd") && !isOnPath("etcd")) {
             return Optional.of("no etcd on the path");
+        }
+        if (type.contains("Rabbit") && !(isOnPath("rabbitmq-server") && isOnPath("epmd"))) {
+            return Optional.of("no rabbitmq-server and epmd on the path");
         }
         if (type.contains("Redis") && redis.uri().isEmpty()) {
             return Optional.of("no redis-server on the path");
