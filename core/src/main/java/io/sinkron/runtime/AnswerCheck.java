@@ -126,6 +126,7 @@ final class AnswerCheck {
                         || operation instanceof QueueOp.DropIfEmpty
                         || operation instanceof QueueOp.Pause
                         || operation instanceof QueueOp.ForgetMoves
+                        || operation instanceof QueueOp.ForgetIds
                         || operation instanceof QueueOp.Settle
                         || (operation instanceof QueueOp.Configure configure && configure.isOnlyIfAbsent());
             case QueueAnswer.NoSuchQueue unknown ->

@@ -40,6 +40,16 @@ public interface ClientQueues {
     CompletableFuture<List<Stored>> enqueueAsync(String queue, List<Message<Bytes>> messages, CallOptions options);
 
     /**
+     * Lets a queue forget deduplication ids that their sender will not repeat. Needs feature level 9.
+     *
+     * @param queue the queue's name
+     * @param ids at most 1 000
+     * @param options how the call is made
+     * @return completes when the ids are forgotten
+     */
+    CompletableFuture<?> forgetIdsAsync(String queue, List<String> ids, CallOptions options);
+
+    /**
      * Receives messages, waiting for the first one if there is none. Others don't see them until they are acknowledged, given back, or their visibility timeout is over.
      *
      * @param queue the queue's name; an unknown queue has no messages

@@ -502,6 +502,23 @@ public sealed interface QueueOp {
     }
 
     /**
+     * Forgets deduplication ids before their window has passed, because their sender will not repeat them. Unknown ids
+     * and those of moved messages are passed over. Only for a store whose {@link QueueStore#highestLevel} is 9 or more.
+     *
+     * @param ids at most 1 000
+     */
+    record ForgetIds(List<String> ids) implements QueueOp {
+        /**
+         * Makes an immutable copy.
+         *
+         * @param ids at most 1 000
+         */
+        public ForgetIds {
+            ids = List.copyOf(ids);
+        }
+    }
+
+    /**
      * Forgets enqueues that were remembered by their nonces ({@link Remember#BY_NONCE}): their callers have the answer. Unknown ones are passed over.
      *
      * @param nonces as {@link Enqueue#nonce} named them

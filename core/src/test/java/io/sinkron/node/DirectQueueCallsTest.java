@@ -191,6 +191,16 @@ class DirectQueueCallsTest {
     }
 
     @Test
+    void idsAreNotForgottenBelowFeatureLevelNine() {
+        start(options -> options.withLevel(FeatureLevel.V8));
+        long before = index();
+        assertEquals(
+                FeatureLevel.tooLow("ids", FeatureLevel.V9, FeatureLevel.V8),
+                ask(caller, new QueueRequest.Operate(new QueueOp.ForgetIds(List.of("id")))));
+        assertEquals(List.of(before, 0L), List.of(index(), (long) requestsToOwners));
+    }
+
+    @Test
     void theCallsOfOneTurnShareOneEntry() {
         startUnawaited();
         Stream.of("a", "b").forEach(body -> ask(caller, send(body)));

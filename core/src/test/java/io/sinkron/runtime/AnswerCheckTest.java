@@ -54,6 +54,7 @@ class AnswerCheckTest {
             new QueueOp.Copy(List.of("other"), 1),
             new QueueOp.TakeCopies("other", 1),
             new QueueOp.ForgetCopies("other", List.of()),
+            new QueueOp.ForgetIds(List.of("x")),
             new QueueOp.Settle(List.of(NONCE)),
             new QueueOp.Drop());
 

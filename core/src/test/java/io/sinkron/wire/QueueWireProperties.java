@@ -73,7 +73,11 @@ class QueueWireProperties {
                 answers.add(answer);
             }
             operations.addAll(List.of(
-                    new QueueOp.Claim(), new QueueOp.Drop(), new QueueOp.Purge(), new QueueOp.Reschedule("id", -1)));
+                    new QueueOp.Claim(),
+                    new QueueOp.Drop(),
+                    new QueueOp.Purge(),
+                    new QueueOp.Reschedule("id", -1),
+                    new QueueOp.ForgetIds(List.of("ä"))));
             answers.addAll(List.of(
                     new QueueAnswer.Claimed(1),
                     new QueueAnswer.StaleEpoch(7),

@@ -144,6 +144,10 @@ final class QueueArguments {
                         .number(position);
                 named(forget.ids(), MessageNames::parseId);
             }
+            case QueueOp.ForgetIds forget -> {
+                code('f').number(forget.ids().size());
+                forget.ids().forEach(this::text);
+            }
             case QueueOp.Settle settle -> {
                 code('Z').number(settle.nonces().size());
                 settle.nonces().forEach(nonce -> add(byNonce(nonce)));

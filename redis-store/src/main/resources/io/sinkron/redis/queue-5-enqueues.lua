@@ -452,6 +452,19 @@ READ.Z = function()
   return function() return settle(names) end
 end
 
+-- Forgets dedup ids, except those of moved messages.
+READ.f = function()
+  local ids = {}
+  for _, id in ipairs(list()) do
+    ids[#ids + 1] = not isMoveId(id) and id or nil
+  end
+  return function()
+    writeAll('HDEL', DEDUPS, ids)
+    writeAll('ZREM', DEDUP_AGES, ids)
+    return 'd'
+  end
+end
+
 -- For what is done before any operation: placing what is incoming.
 READ.I = function()
   return function()

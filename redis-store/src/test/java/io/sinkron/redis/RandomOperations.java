@@ -59,6 +59,8 @@ final class RandomOperations {
         boolean isLevelFour = level >= FeatureLevel.V4;
         if (level >= FeatureLevel.V9 && number % 13 < 2) {
             return ofCopies(new SplittableRandom(number));
+        } else if (level >= FeatureLevel.V9 && number % 29 == 0) {
+            return new QueueOp.ForgetIds(List.of("", "move:1-1-00", "d").subList(number % 2, 3));
         } else if (level >= FeatureLevel.V2 && operation instanceof QueueOp.Configure configure) {
             long window = List.of(1_000L, 2_500L, DAY, 2 * DAY).get(number % 4);
             long bytes = level < FeatureLevel.V3

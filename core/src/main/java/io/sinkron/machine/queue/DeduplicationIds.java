@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * a given one.
  *
  * <p>Entries are kept in blocks without spare room, and found by a hash table of their positions with linear probing.
- * Each operation costs O(1) amortized. Not thread-safe.
+ * An id that is left alone in its block, because its neighbours were {@linkplain #remove removed}, takes twice the usual
+ * heap. Each operation costs O(1) amortized. Not thread-safe.
  */
 @NullMarked
 final class DeduplicationIds {
@@ -53,12 +54,6 @@ final class DeduplicationIds {
     private static final int BLOCK_ENTRIES = 16;
     private static final int MIN_SLOTS = 8;
 
-    /**
-     * Positions, by which the hash table refers to entries, wrap around after this many entries. That is far more than
-     * a queue can hold.
-     */
-    private static final long POSITIONS = 1 << 30;
-
     private static final int[] NO_SLOTS = new int[0];
     private static final Block[] NO_BLOCKS = new Block[0];
 
@@ -69,7 +64,10 @@ final class DeduplicationIds {
     private static final class Block extends ImageElement<Block> {
         byte[] entries = new byte[0];
 
-        /** How many entries were removed from the front of this block. */
+        /** The block's place in {@link #table}. */
+        int index;
+
+        /** How many entries were removed from this block, which is also the number of its first entry. */
         int removed;
 
         int end() {
@@ -78,17 +76,19 @@ final class DeduplicationIds {
 
         /** Returns the position of an entry, as stored in the hash table. It is never 0, which denotes a free slot. */
         int position(int entry) {
-            return (int) ((number() * BLOCK_ENTRIES + entry) % POSITIONS) + 1;
+            return index * BLOCK_ENTRIES + entry + 1;
         }
     }
 
     private final ImageList<Block> blocks;
 
-    /**
-     * A circular index of the blocks, whose numbers are consecutive: a block is at its number modulo the array's
-     * length.
-     */
-    private Block[] ring = NO_BLOCKS;
+    /** The blocks in any order, so that a position can refer to one. At least a quarter of the elements are null. */
+    private Block[] table = NO_BLOCKS;
+
+    private int blockCount;
+
+    /** Where the search for a free element of {@link #table} continues. */
+    private int cursor;
 
     /** The hash table. A slot holds the position of the newest entry with a given hash, or 0 if it is free. */
     private int[] slots = NO_SLOTS;
@@ -118,19 +118,23 @@ final class DeduplicationIds {
      */
     @Nullable
     String messageOf(String id, long afterMillis) {
-        int position = size == 0 ? 0 : slots[slotOf(hash(id), 0)];
+        int position = positionOf(id, afterMillis);
         if (position == 0) {
             return null;
         }
         byte[] entries = blockOf(position).entries;
         int at = offsetOf(position);
-        if (read(entries, at + TIME, at + EPOCH) <= afterMillis) {
-            return null;
-        }
         int nonceLength = Math.min(entries[at + NONCE_LENGTH] & 0xFF, ENTRY_BYTES - NONCE);
         return Long.toString(read(entries, at + EPOCH, at + SEQUENCE), Character.MAX_RADIX) + "-"
                 + Long.toString(read(entries, at + SEQUENCE, at + NONCE_LENGTH), Character.MAX_RADIX) + "-"
                 + HexFormat.of().formatHex(entries, at + NONCE, at + NONCE + nonceLength);
+    }
+
+    /** Returns the position of an id that was stored after {@code afterMillis}; 0 if there is none. */
+    private int positionOf(String id, long afterMillis) {
+        int position = size == 0 ? 0 : slots[slotOf(hash(id), 0)];
+        int at = position == 0 ? 0 : offsetOf(position);
+        return position != 0 && read(blockOf(position).entries, at + TIME, at + EPOCH) > afterMillis ? position : 0;
     }
 
     /**
@@ -150,7 +154,8 @@ final class DeduplicationIds {
     }
 
     private void append(byte[] source, int from) {
-        Block block = newest == null || newest.end() == BLOCK_ENTRIES ? addBlock() : newest;
+        Block block =
+                newest == null || newest.entries.length == 0 || newest.end() == BLOCK_ENTRIES ? addBlock() : newest;
         blocks.changes(block);
         int length = block.entries.length;
         block.entries = Arrays.copyOf(block.entries, length + ENTRY_BYTES);
@@ -167,34 +172,65 @@ final class DeduplicationIds {
         Block block = new Block();
         blocks.add(block);
         newest = block;
-        if (block.number() - blocks.first().number() >= ring.length) {
-            arrange();
-        }
-        ring[(int) (block.number() % ring.length)] = block;
+        register(block);
         return block;
+    }
+
+    private void register(Block block) {
+        if (4L * ++blockCount > 3L * table.length) {
+            table = Arrays.copyOf(table, Math.max(2, 2 * table.length));
+        }
+        while (table[cursor] != null) {
+            cursor = (cursor + 1) % table.length;
+        }
+        block.index = cursor;
+        table[cursor] = block;
     }
 
     /** Removes the oldest id. There must be one. */
     void removeOldest() {
+        remove(blocks.first(), 0);
+    }
+
+    /**
+     * Removes an id if it was stored after {@code afterMillis}. An expired entry must stay, because whether it can be
+     * found differs between replicas.
+     */
+    void remove(String id, long afterMillis) {
+        int position = positionOf(id, afterMillis);
+        if (position != 0) {
+            remove(blockOf(position), offsetOf(position));
+        }
+    }
+
+    /** Removes the entry at an offset. Each earlier entry of its block gets the next position. */
+    private void remove(Block block, int offset) {
         if (size == 1) {
             clear();
             return;
         }
-        Block block = blocks.first();
-        int slot = slotOf(block.entries, 0);
-        if (slots[slot] == block.position(block.removed)) {
-            free(slot);
+        for (int at = offset; at >= 0; at -= ENTRY_BYTES) {
+            int slot = slotOf(block.entries, at);
+            if (slots[slot] == block.position(block.removed + at / ENTRY_BYTES)) {
+                if (at == offset) {
+                    free(slot);
+                } else {
+                    slots[slot]++;
+                }
+            }
         }
         blocks.changes(block);
-        block.entries = Arrays.copyOfRange(block.entries, ENTRY_BYTES, block.entries.length);
+        byte[] rest = Arrays.copyOfRange(block.entries, ENTRY_BYTES, block.entries.length);
+        System.arraycopy(block.entries, 0, rest, 0, offset);
+        block.entries = rest;
         block.removed++;
-        if (block.entries.length == 0) {
+        if (rest.length == 0) {
             blocks.remove(block);
-            ring[(int) (block.number() % ring.length)] = null;
+            table[block.index] = null;
+            blockCount--;
         }
         size--;
         if (10L * size < 3L * slots.length && slots.length > MIN_SLOTS) {
-            arrange();
             index(slots.length / 2);
         }
     }
@@ -202,26 +238,23 @@ final class DeduplicationIds {
     /** Removes all ids. */
     void clear() {
         blocks.clear();
-        ring = NO_BLOCKS;
+        clearTable();
         slots = NO_SLOTS;
         newest = null;
         size = 0;
     }
 
-    /** Rebuilds {@link #ring} with the smallest power-of-two length that exceeds the number of blocks. */
-    private void arrange() {
-        ring = new Block
-                [2
-                        * Integer.highestOneBit(
-                                (int) (blocks.nextNumber() - blocks.first().number()))];
-        for (Block block : blocks) {
-            ring[(int) (block.number() % ring.length)] = block;
-        }
+    private void clearTable() {
+        table = NO_BLOCKS;
+        blockCount = 0;
+        cursor = 0;
     }
 
     private void index(int slotCount) {
+        clearTable();
         slots = new int[slotCount];
         for (Block block : blocks) {
+            register(block);
             for (int entry = block.removed; entry < block.end(); entry++) {
                 slots[slotOf(block.entries, (entry - block.removed) * ENTRY_BYTES)] = block.position(entry);
             }
@@ -266,7 +299,7 @@ final class DeduplicationIds {
     }
 
     private Block blockOf(int position) {
-        return ring[(position - 1) / BLOCK_ENTRIES % ring.length];
+        return table[(position - 1) / BLOCK_ENTRIES];
     }
 
     private int offsetOf(int position) {

@@ -129,6 +129,10 @@ final class EnqueueMemory {
         }
     }
 
+    void forgetIds(List<String> dedupIds, long now) {
+        dedupIds.forEach(id -> ids.remove(id, now - windowMillis));
+    }
+
     /**
      * Returns the remembered answer for an enqueue's nonce or idempotency key; null if there is none. Returns an
      * {@link QueueAnswer.IdempotencyMismatch} if the key was used for a different enqueue.

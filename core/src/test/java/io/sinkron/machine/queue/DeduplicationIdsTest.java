@@ -7,7 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.sinkron.Effort;
 import io.sinkron.machine.image.ImageWalk;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
@@ -55,6 +57,60 @@ class DeduplicationIdsTest {
                 ids = restored;
             }
         }
+    }
+
+    @Test
+    void removingAnyIdKeepsTheOthersInOrder() {
+        SplittableRandom random = new SplittableRandom(Effort.firstSeed());
+        DeduplicationIds ids = empty();
+        int after = 0;
+        List<Entry> inOrder = new ArrayList<>();
+        Map<String, Entry> newest = new HashMap<>();
+        for (int step = 1; step <= Effort.scale(40_000); step++) {
+            after = Math.max(after, step - (step / 10_000 % 2 == 0 ? 10 : 3_000));
+            String id = "id" + random.nextInt(step / 5_000 % 2 == 0 ? 40 : 2_000);
+            Entry known = newest.containsKey(id) && newest.get(id).millis > after ? newest.get(id) : null;
+            assertEquals(known == null ? null : known.message, ids.messageOf(id, after), id);
+            if (random.nextInt(10) < (step / 2_500 % 2 == 0 ? 1 : 6) && !inOrder.isEmpty()) {
+                Entry oldest = inOrder.removeFirst();
+                assertEquals(oldest.millis, ids.oldestMillis());
+                ids.removeOldest();
+                newest.remove(oldest.id, oldest);
+            } else if (known == null && random.nextInt(8) > 0) {
+                inOrder.add(new Entry(id, message(step), step));
+                newest.put(id, inOrder.getLast());
+                ids.add(id, message(step), step);
+            } else {
+                ids.remove(id, after);
+                inOrder.remove(known);
+                newest.remove(id, known);
+            }
+            if (step % 701 == 0) {
+                assertEquals(
+                        inOrder.size() * DeduplicationIds.ENTRY_BYTES,
+                        ids.snapshot().size());
+            }
+            if (step % 7_001 == 0) {
+                DeduplicationIds restored = empty();
+                restored.load(0, ids.snapshot());
+                restored.loaded();
+                ids = restored;
+            }
+        }
+    }
+
+    @Test
+    @Tag("slow")
+    void idsThatComeAndGoBehindAnOldOneLeaveNothing() {
+        long before = usedHeap();
+        DeduplicationIds ids = empty();
+        ids.add("old", message(1), 1);
+        for (int i = 2; i < 2_000_000; i++) {
+            ids.add("id" + i, message(i), i);
+            ids.remove("id" + (i - 100), 0);
+        }
+        assertTrue(usedHeap() - before < 300_000);
+        assertEquals(message(1), ids.messageOf("old", 0));
     }
 
     @Test

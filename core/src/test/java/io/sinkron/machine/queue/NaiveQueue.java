@@ -259,6 +259,8 @@ final class NaiveQueue {
             }
             leavers.removeIf(leaver -> leaver.targets.isEmpty());
             return new QueueAnswer.Purged(count);
+        } else if (op instanceof QueueOp.ForgetIds o) {
+            o.ids().stream().filter(id -> !id.startsWith("move:")).forEach(dedups::remove);
         } else if (op instanceof QueueOp.Settle o) {
             o.nonces().forEach(nonce -> requests.remove("#" + nonce));
         } else if (op instanceof QueueOp.Peek o) {

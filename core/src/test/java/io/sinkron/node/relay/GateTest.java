@@ -212,6 +212,7 @@ class GateTest {
                         to(queue, new QueueOp.Stats()),
                         to(queue, new QueueRequest.Describe()),
                         to(queue, new QueueRequest.DrawTicket()),
+                        to(queue, new QueueOp.ForgetIds(List.of("id"))),
                         to("billing:a", new QueueOp.Redrive(queue, 1, 0, List.of())),
                         to(
                                 "billing:b",

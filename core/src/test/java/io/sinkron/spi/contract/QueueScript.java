@@ -58,7 +58,7 @@ public final class QueueScript {
         int x = Math.floorMod(a, 1_000);
         int y = Math.floorMod(b, 1_000);
         if (hasCopies && dice >= 30 && (x + y) % 4 == 0) {
-            return ofCopies(dice, x, y);
+            return dice % 8 == 0 ? new QueueOp.ForgetIds(List.of("d" + x % 5, "d" + y % 5)) : ofCopies(dice, x, y);
         } else if (dice < 30) {
             boolean isAgain = y % 5 == 0;
             return enqueue(dice, x, y, isAgain);

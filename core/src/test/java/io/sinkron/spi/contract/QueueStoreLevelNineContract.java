@@ -48,6 +48,20 @@ public abstract class QueueStoreLevelNineContract extends QueueStoreFixture {
     }
 
     @Test
+    void onlyTheNamedIdsOfSendersAreForgotten() {
+        assertEquals(new QueueAnswer.NoSuchQueue(queue), run(new QueueOp.ForgetIds(List.of("b"))));
+        List<String> ids = List.of("a", "b", "c", "move:1-1-00");
+        ids.forEach(id -> enqueue(deduplicated("first", id)));
+        assertEquals(new QueueAnswer.Done(), run(new QueueOp.ForgetIds(List.of("b", "b", "unknown", "move:1-1-00"))));
+        assertEquals(new QueueAnswer.Done(), run(new QueueOp.ForgetIds(List.of())));
+        for (String id : ids) {
+            assertEquals(
+                    !id.equals("b"), enqueue(deduplicated("again", id)).get(0).deduplicated(), id);
+        }
+        assertTrue(enqueue(deduplicated("third", "b")).get(0).deduplicated());
+    }
+
+    @Test
     void anEmptyQueueIsDroppedWithItsIds() {
         enqueue(deduplicated("first", "id"));
         ack(receiveOne(30_000));

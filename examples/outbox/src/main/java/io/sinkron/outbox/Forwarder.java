@@ -2,6 +2,7 @@ package io.sinkron.outbox;
 
 import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;
+import io.sinkron.IndeterminateException;
 import io.sinkron.common.Rights;
 import io.sinkron.logging.Log;
 import io.sinkron.queue.Message;
@@ -40,12 +41,18 @@ final class Forwarder {
         CompletableFuture<?> send(String queue, List<Message<Bytes>> messages);
     }
 
-    /** Decides whether the rows that a step has just found may be sent. */
+    /** Decides whether the rows that a step has just found may be sent, and learns what has become of them. */
     interface Permit {
         boolean isGranted() throws SQLException;
+
+        /** Reports rows that their queues have stored, and that this step has then marked as sent. */
+        default void onMarked(List<Row> rows) {}
+
+        /** Reports that a send has failed, but may still take effect. */
+        default void onDoubt() {}
     }
 
-    private record Batch(List<RowRef> refs, List<Message<Bytes>> messages) {}
+    private record Batch(List<Row> rows, List<Message<Bytes>> messages) {}
 
     /**
      * Limits the batch size and the retry rate of a queue after a send to it has failed. The throttle is dropped when
@@ -113,7 +120,7 @@ final class Forwarder {
         if (!chosen.isEmpty() && !permit.isGranted()) {
             return false;
         }
-        send(toBatches(table.load(chosen)));
+        send(toBatches(table.load(chosen)), permit);
         return !cursor.isEmpty() || hasLeftRows;
     }
 
@@ -181,7 +188,7 @@ final class Forwarder {
                 Message<Bytes> message = row.toMessage();
                 Batch batch = batches.computeIfAbsent(
                         row.ref().queue(), queue -> new Batch(new ArrayList<>(), new ArrayList<>()));
-                batch.refs().add(row.ref());
+                batch.rows().add(row);
                 batch.messages().add(message);
             } catch (IllegalArgumentException malformed) {
                 setAside(row.ref(), malformed);
@@ -194,31 +201,38 @@ final class Forwarder {
         return batches;
     }
 
-    private void send(Map<String, Batch> batches) throws SQLException {
+    private void send(Map<String, Batch> batches, Permit permit) throws SQLException {
         Map<String, CompletableFuture<?>> calls = new HashMap<>();
         batches.forEach((queue, batch) -> calls.put(queue, sender.send(queue, batch.messages())));
-        List<RowRef> stored = new ArrayList<>();
+        List<Row> stored = new ArrayList<>();
         for (Map.Entry<String, Batch> batch : batches.entrySet()) {
             String queue = batch.getKey();
             try {
                 await(Objects.requireNonNull(calls.get(queue)));
-                stored.addAll(batch.getValue().refs());
+                stored.addAll(batch.getValue().rows());
                 Throttle throttle = throttles.get(queue);
                 if (throttle != null) {
                     throttle.maxRows = Math.min(OutboxTable.PAGE, 2 * throttle.maxRows);
                 }
             } catch (RuntimeException failure) {
-                onFailure(queue, batch.getValue().refs(), failure);
+                if (failure instanceof IndeterminateException) {
+                    permit.onDoubt();
+                }
+                onFailure(queue, batch.getValue().rows(), failure);
             }
         }
-        sent.addAndGet(table.markSent(stored));
+        int marked = table.markSent(stored.stream().map(Row::ref).toList());
+        sent.addAndGet(marked);
+        if (marked == stored.size()) {
+            permit.onMarked(stored);
+        }
     }
 
     private static <T> void await(CompletableFuture<T> call) {
         Blocking.join(() -> call);
     }
 
-    private void onFailure(String queue, List<RowRef> batch, RuntimeException failure) throws SQLException {
+    private void onFailure(String queue, List<Row> batch, RuntimeException failure) throws SQLException {
         Throttle throttle = throttles.computeIfAbsent(queue, name -> new Throttle());
         throttle.lastPass = pass;
         // Halve the batch, because one bad row fails its whole batch, and a batch may be too large for the queue's
@@ -230,7 +244,7 @@ final class Forwarder {
         if (batch.size() > 1 && (isInvalid(failure) || failure instanceof QueueFullException)) {
             hasLeftRows = true;
         } else if (isInvalid(failure)) {
-            setAside(batch.get(0), failure);
+            setAside(batch.get(0).ref(), failure);
         } else {
             throttle.nextAttempt.set(retryDelay);
             if (throttle.nextWarning.tryRestart(WARNING_INTERVAL)) {

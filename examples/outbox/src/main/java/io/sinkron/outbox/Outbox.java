@@ -141,7 +141,7 @@ public final class Outbox {
         Objects.requireNonNull(database, "database");
         Arguments.millis("retention", retention, 0, MAX_RETENTION.toMillis());
         boolean isLone = node.cluster() instanceof Clusters cluster && cluster.isLoneAndVolatile();
-        return OutboxRelay.start(node, new Database(database, TIMEOUT_SECONDS), retention, isLone);
+        return OutboxRelay.start(node, new Database(database, TIMEOUT_SECONDS), retention, isLone, SentIds.DELAY);
     }
 
     /**

@@ -15,9 +15,10 @@ import org.jspecify.annotations.NullMarked;
  *
  * @param stored the body and the options, without headers
  * @param age the time since the insert, by the database's clock
+ * @param insertedNanos the time of the insert by {@link System#nanoTime}, or slightly earlier
  */
 @NullMarked
-record Row(RowRef ref, Message<Bytes> stored, String headers, Duration age) {
+record Row(RowRef ref, Message<Bytes> stored, String headers, Duration age, long insertedNanos) {
     private static final int HASH_BYTES = 16;
 
     boolean hasExpired() {
@@ -42,7 +43,7 @@ record Row(RowRef ref, Message<Bytes> stored, String headers, Duration age) {
         return time.compareTo(age) > 0 ? time.minus(age) : Duration.ZERO;
     }
 
-    private String sendId() {
+    String sendId() {
         String id = stored.deduplicationId().isEmpty() ? ref.key() : stored.deduplicationId();
         if (ref.resendToken().isEmpty()) {
             return id;

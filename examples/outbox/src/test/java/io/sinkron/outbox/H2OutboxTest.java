@@ -175,6 +175,33 @@ class H2OutboxTest extends OutboxContract {
     }
 
     @Test
+    void aRunningRelayLetsATopicForgetItsIds() throws Exception {
+        node.queues().bind(name, name + " bound");
+        database.add(name, bodies(2_500));
+        List<String> keys = database.column("SELECT message_key FROM sinkron_outbox ORDER BY id");
+        Database source = new Database(database.pool, 20);
+        try (OutboxRelay relay = OutboxRelay.start(node, source, Duration.ofDays(1), false, Duration.ofMillis(50))) {
+            await("all rows are sent", () -> relay.sent() == keys.size());
+            await("the last id is forgotten", () -> !remembers(keys.getLast()));
+            assertFalse(remembers(keys.getFirst()));
+        }
+        await("each row is copied", () -> queue(name + " bound").stats().enqueued() == keys.size());
+    }
+
+    @Test
+    void anIdOutlivesAMarkThatTheDatabaseLosesInAFailover() throws Exception {
+        database.add(name, "paid");
+        try (OutboxRelay relay = Outbox.startRelay(node, database.pool)) {
+            await("the row is sent", () -> relay.sent() == 1);
+            database.add(name, "later");
+            await("another row is sent", () -> relay.sent() == 2);
+            database.execute("UPDATE sinkron_outbox SET state = 'waiting'");
+            database.awaitSent();
+        }
+        assertEquals(List.of("paid", "later"), drain(name));
+    }
+
+    @Test
     @Tag("slow")
     void theLastPassEndsAlthoughRowsKeepComing(@TempDir Path directory) throws Exception {
         DataSource busy = database.watched(() -> {

@@ -104,7 +104,8 @@ abstract class ServerContract extends OutboxContract {
         try (MutingProxy proxy = new MutingProxy(port, "SET state = 'sent'");
                 HikariDataSource pool = database.newPool("+00:00")) {
             pool.setJdbcUrl(database.url.replace(":" + port, ":" + proxy.port()));
-            try (OutboxRelay relay = OutboxRelay.start(node, new Database(pool, 1), Duration.ofDays(1))) {
+            try (OutboxRelay relay =
+                    OutboxRelay.start(node, new Database(pool, 1), Duration.ofDays(1), false, SentIds.DELAY)) {
                 await("an update gets no answer", () -> relay.isActive() && proxy.hasMuted());
                 database.awaitSent();
             }

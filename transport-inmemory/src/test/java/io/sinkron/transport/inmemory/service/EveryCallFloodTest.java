@@ -161,6 +161,7 @@ class EveryCallFloodTest {
                 t -> t.plain().enqueueAsync("q", List.of(Message.of(Bytes.utf8(t.body()))), BRIEF));
         all.put("ClientQueues.configureAsync/3", t -> t.plain().configureAsync("q", QueueSettings.defaults(), BRIEF));
         all.put("ClientQueues.peekAsync/5", t -> t.plain().peekAsync("q", MessageState.READY, "", 1, BRIEF));
+        all.put("ClientQueues.forgetIdsAsync/3", t -> t.plain().forgetIdsAsync("q", List.of("id"), BRIEF));
         all.put("ClientQueues.cancelAsync/3", t -> t.plain().cancelAsync("q", t.id, BRIEF));
         all.put("ClientQueues.rescheduleAsync/4", t -> t.plain().rescheduleAsync("q", t.id, WAIT, BRIEF));
         all.put("ClientQueues.dequeueAsync/6", t -> t.plain().dequeueAsync("q", 1, WAIT, ZERO, "", BRIEF));
