@@ -115,8 +115,7 @@ final class TopicOwner {
         }
         Consumer<QueueOp> add = operation -> steps.add(new Step(Purpose.COPIES, operation, null));
         int room = MAX_TRANSFERS;
-        // The last call may have been refused for its length.
-        int page = Math.max(1, Limits.MAX_MESSAGES >> Math.min(topic.failures, 10));
+        int page = topic.forgetPage;
         for (CopyLane lane : topic.lanes.values()) {
             room -= lane.transfer == null ? 0 : 1;
             if (!lane.arrived.isEmpty()) {
@@ -166,6 +165,7 @@ final class TopicOwner {
         } else if (operation instanceof QueueOp.ForgetCopies forget) {
             CopyLane lane = lane(topic, forget.to());
             lane.arrived.subList(0, forget.ids().size()).clear();
+            topic.forgetPage = Math.clamp(2L * forget.ids().size(), topic.forgetPage, Limits.MAX_MESSAGES);
             lane.waiting = Math.max(0, lane.waiting - count);
             if (forget.ids().isEmpty()) {
                 lane.discarded += count;
