@@ -21,18 +21,19 @@ record Goal(String what, Entry ours, Entry other, int inFlight, Kind kind, doubl
     }
 
     Mark judge(Outcome outcome) {
-        Optional<Figure> figure = outcome.best(ours, inFlight).map(this::figure);
-        Optional<Figure> theirs = outcome.best(other, inFlight).map(this::figure);
-        if (figure.isEmpty() || theirs.isEmpty()) {
-            Entry absent = figure.isEmpty() ? ours : other;
+        Optional<Result> result = outcome.best(ours, inFlight);
+        Optional<Result> theirs = outcome.best(other, inFlight);
+        if (result.isEmpty() || theirs.isEmpty()) {
+            Entry absent = result.isEmpty() ? ours : other;
             return Mark.missing(what, absent.name() + ", " + outcome.failures().get(absent));
         }
+        double rate = result.get().rateOver(theirs.get());
+        double ratio = kind == Kind.RATE ? rate : 1 / rate;
+        Mark row = Mark.beside(what, figure(result.get()), other.name(), figure(theirs.get()), ratio);
         if (limit == 0) {
-            return Mark.beside(what, figure.get(), other.name(), theirs.get());
+            return row;
         }
-        return kind == Kind.RATE
-                ? Mark.atLeast(limit, what, figure.get(), other.name(), theirs.get())
-                : Mark.atMost(limit, what, figure.get(), other.name(), theirs.get());
+        return kind == Kind.RATE ? row.marked("≥ " + limit, ratio >= limit) : row.marked("≤ " + limit, ratio <= limit);
     }
 
     private Figure figure(Result result) {

@@ -26,12 +26,12 @@ record Mark(String what, String figure, String beside, String ratio, String mark
 
     /** Returns the mark for a figure that may be at most this multiple of another one. */
     static Mark atMost(double limit, String what, Figure ours, String other, Figure theirs) {
-        return ratio(what, ours, other, theirs, "≤ " + limit, ours.value() <= limit * theirs.value());
+        return beside(what, ours, other, theirs).marked("≤ " + limit, ours.value() <= limit * theirs.value());
     }
 
     /** Returns the mark for a figure that must be at least this multiple of another one. */
     static Mark atLeast(double limit, String what, Figure ours, String other, Figure theirs) {
-        return ratio(what, ours, other, theirs, "≥ " + limit, ours.value() >= limit * theirs.value());
+        return beside(what, ours, other, theirs).marked("≥ " + limit, ours.value() >= limit * theirs.value());
     }
 
     /** Returns the mark for a figure with a limit of its own. */
@@ -41,7 +41,13 @@ record Mark(String what, String figure, String beside, String ratio, String mark
 
     /** Returns the row of a figure that is compared with another one, and has no mark. */
     static Mark beside(String what, Figure ours, String other, Figure theirs) {
-        return new Mark(what, ours.text(), other + ": " + theirs.text(), ratio(ours, theirs), "", "");
+        return beside(what, ours, other, theirs, ours.value() / theirs.value());
+    }
+
+    /** Returns such a row with a ratio that was measured more exactly than the two figures. */
+    static Mark beside(String what, Figure ours, String other, Figure theirs, double ratio) {
+        String times = String.format(Locale.ROOT, "%.2f ×", ratio);
+        return new Mark(what, ours.text(), other + ": " + theirs.text(), times, "", "");
     }
 
     /** Returns the row of a mark that has no figure. */
@@ -49,13 +55,9 @@ record Mark(String what, String figure, String beside, String ratio, String mark
         return new Mark(what, "", "", "", "", "not measured: " + why.replaceAll("[\\s|]+", " "));
     }
 
-    private static Mark ratio(String what, Figure ours, String other, Figure theirs, String mark, boolean isMet) {
-        return new Mark(
-                what, ours.text(), other + ": " + theirs.text(), ratio(ours, theirs), mark + " ×", verdict(isMet));
-    }
-
-    private static String ratio(Figure ours, Figure theirs) {
-        return String.format(Locale.ROOT, "%.2f ×", ours.value() / theirs.value());
+    /** Returns this row with a limit for its ratio. */
+    Mark marked(String limit, boolean isMet) {
+        return new Mark(what, figure, beside, ratio, limit + " ×", verdict(isMet));
     }
 
     static String verdict(boolean isMet) {

@@ -50,14 +50,14 @@ final class Match {
                 .forEach(entry -> entry.paces()
                         .forEach(pace ->
                                 results.add(new Result(entry, pace, effort.windowMillis(), new ArrayList<>()))));
-        long windowsMillis = effort.windowMillis() * Effort.ROUNDS * results.size();
+        long windowsMillis = effort.windowMillis() * effort.rounds() * results.size();
         Map<String, Long> warmUpSeconds = warmUp(endNanos - TimeUnit.MILLISECONDS.toNanos(windowsMillis));
         Limits limits = Limits.measure();
         // The entries take turns, so that whatever else the machine does meets all of them. Every other round goes
         // backwards, so that no entry always follows the same one.
         results.sort(Comparator.comparingInt(result -> result.pace().inFlight()));
         List<Result> turns = new ArrayList<>(results);
-        for (int round = 0; round < Effort.ROUNDS; round++) {
+        for (int round = 0; round < effort.rounds(); round++) {
             for (Result result : turns) {
                 window(result.entry(), result.pace(), result.windowMillis()).ifPresent(result.windows()::add);
             }

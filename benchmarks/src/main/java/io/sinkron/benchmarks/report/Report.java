@@ -27,16 +27,19 @@ import java.util.regex.Pattern;
  * a run.
  *
  * <pre>
- * report [--short] [--only=EXPRESSION] [--seconds=N] [--window=MILLIS] [--release=JAR]... [--redis=URI] [--out=FILE]
+ * report [--short] [--only=EXPRESSION] [--seconds=N] [--window=MILLIS] [--rounds=N] [--release=JAR]...
+ *        [--redis=URI] [--out=FILE]
  * </pre>
  *
  * <p>{@code --seconds} shortens the warm-ups, but not the measurements, so that the run ends in about that time.
- * {@code --window} sets the length of each measurement. The first {@code --release} names an earlier release's server,
- * and the second its Spring Boot starter.
+ * {@code --window} sets the length of each measurement, and {@code --rounds} their number. On a machine whose speed
+ * varies, many short windows give the most exact ratios. The first {@code --release} names an earlier release's server,
+ * the second its Spring Boot starter, and the third its outbox.
  */
 public final class Report {
     private static final String USAGE =
-            "report [--short] [--only=EXPRESSION] [--seconds=N] [--window=MILLIS] [--release=JAR]... [--redis=URI] [--out=FILE]";
+            "report [--short] [--only=EXPRESSION] [--seconds=N] [--window=MILLIS] [--rounds=N]"
+                    + " [--release=JAR]... [--redis=URI] [--out=FILE]";
     private static final Path SCRATCH = Path.of("benchmarks", "target", "report");
     private static final Path LOG = SCRATCH.resolve("systems.log");
 
@@ -63,6 +66,7 @@ public final class Report {
         List<Path> release = new ArrayList<>();
         Optional<Long> seconds = Optional.empty();
         Optional<Long> window = Optional.empty();
+        Optional<Long> rounds = Optional.empty();
         String redis = "";
         Path file = SCRATCH.resolve("benchmarks.md");
         for (String argument : arguments) {
@@ -73,6 +77,7 @@ public final class Report {
                 case "--release=" -> release.add(Path.of(parts[1]));
                 case "--seconds=" -> seconds = Optional.of(number(parts, 0));
                 case "--window=" -> window = Optional.of(number(parts, 1));
+                case "--rounds=" -> rounds = Optional.of(number(parts, 1));
                 case "--redis=" -> redis = parts[1];
                 case "--out=" -> file = Path.of(parts[1]);
                 default -> refuse(USAGE);
@@ -90,6 +95,7 @@ public final class Report {
         });
         Effort effort = isShort ? Effort.SHORT : Effort.LONG;
         effort = window.map(effort::withWindow).orElse(effort);
+        effort = rounds.map(effort::withRounds).orElse(effort);
         new Report(isShort, seconds.map(effort::within).orElse(effort), only, file).run(release, redis, directory);
         System.out.println("The report is in " + file + ", and what the systems logged in " + LOG);
         System.exit(0);
@@ -270,8 +276,8 @@ public final class Report {
                 Runtime.getRuntime().availableProcessors()));
         page.addCondition(String.format(
                 Locale.ROOT,
-                "A contest's figure is the median of %d windows of %,d ms.",
-                Effort.ROUNDS,
+                "A contest's figure is the median of %d windows of %,d ms, and a ratio the median of its rounds.",
+                effort.rounds(),
                 effort.windowMillis()));
         try (InputStream versions = Report.class.getResourceAsStream("versions.txt")) {
             new String(versions.readAllBytes(), StandardCharsets.UTF_8).lines().forEach(page::addCondition);

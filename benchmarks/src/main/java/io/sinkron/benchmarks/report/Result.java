@@ -2,6 +2,8 @@ package io.sinkron.benchmarks.report;
 
 import java.util.List;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
 
 /**
  * All windows of one contender at one load.
@@ -21,8 +23,20 @@ record Result(Entry entry, Pace pace, long windowMillis, List<Window> windows) {
         return spread(value).median();
     }
 
+    /** Returns this rate as a multiple of another. Windows of one round are compared, which meet the same machine. */
+    double rateOver(Result other) {
+        return spread(IntStream.range(0, windows.size())
+                        .mapToDouble(round -> windows.get(round).perSecond()
+                                / other.windows.get(round).perSecond()))
+                .median();
+    }
+
     private Spread spread(ToDoubleFunction<Window> value) {
-        double[] sorted = windows.stream().mapToDouble(value).sorted().toArray();
+        return spread(windows.stream().mapToDouble(value));
+    }
+
+    private static Spread spread(DoubleStream values) {
+        double[] sorted = values.sorted().toArray();
         int n = sorted.length;
         double median = (sorted[(n - 1) / 2] + sorted[n / 2]) / 2;
         return new Spread(sorted[0], median, sorted[n - 1]);
