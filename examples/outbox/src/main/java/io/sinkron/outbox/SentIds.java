@@ -11,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.NullMarked;
 
 /**
@@ -28,6 +29,9 @@ final class SentIds implements Forwarder.Permit {
 
     /** The most ids that are kept here. Beyond half of this number, the oldest don't wait for their delay. */
     private static final int MAX_IDS = 100_000;
+
+    /** A call must fit into a low {@code maxCommandBytes}. The queue's owner combines the calls as far as they fit. */
+    private static final int IDS_PER_CALL = 32;
 
     private record Sent(String queue, String id, long markedNanos) {}
 
@@ -79,7 +83,9 @@ final class SentIds implements Forwarder.Permit {
         }
         nextRound.set(count < Limits.MAX_MESSAGES ? delay.dividedBy(10) : Duration.ZERO);
         round = CompletableFuture.allOf(byQueue.entrySet().stream()
-                .map(each -> queues.forgetIdsAsync(each.getKey(), each.getValue(), CallOptions.DEFAULT))
+                .flatMap(each -> each.getValue().stream()
+                        .gather(Gatherers.windowFixed(IDS_PER_CALL))
+                        .map(ids -> queues.forgetIdsAsync(each.getKey(), ids, CallOptions.DEFAULT)))
                 .toArray(CompletableFuture<?>[]::new));
     }
 

@@ -5,10 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.sinkron.Codec;
 import io.sinkron.Refusal;
 import io.sinkron.Sinkron;
 import io.sinkron.UnavailableException;
 import io.sinkron.logging.LogWriter;
+import io.sinkron.queue.Message;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -186,6 +188,33 @@ class H2OutboxTest extends OutboxContract {
             assertFalse(remembers(keys.getFirst()));
         }
         await("each row is copied", () -> queue(name + " bound").stats().enqueued() == keys.size());
+    }
+
+    @Test
+    void idsAreForgottenUnderALowMaxCommandBytes() throws Exception {
+        try (Sinkron small = Sinkron.builder()
+                .node("n1")
+                .volatileLog()
+                .maxCommandBytes(8 << 10)
+                .start()) {
+            small.awaitReady(Duration.ofMinutes(1));
+            Lease lease = new Lease(new Database(database.pool, 20), "shop");
+            SentIds ids = new SentIds(small.internals().clientQueues(), lease, Duration.ZERO);
+            assertTrue(lease.holdNow());
+            database.add(name, bodies(600));
+            var forwarder = new Forwarder(table(database.pool), OutboxRelay.senderOf(small), Duration.ofHours(1));
+            for (int step = 0; step < 600 && database.count("waiting") > 0; step++) {
+                forwarder.step(ids);
+            }
+            ids.forgetDue();
+            var queue = small.queue(name, Codec.utf8());
+            assertEquals(600, queue.stats().enqueued());
+            Message<String> probe = Message.of("probe").deduplicationId(keyOf(599));
+            await("the id is forgotten", () -> {
+                queue.send(probe);
+                return queue.stats().enqueued() > 600;
+            });
+        }
     }
 
     @Test
