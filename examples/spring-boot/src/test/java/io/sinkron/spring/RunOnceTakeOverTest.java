@@ -192,9 +192,11 @@ class RunOnceTakeOverTest {
                 .filter(thread -> thread.getName().equals("sinkron-take-over-invoices"));
     }
 
-    private static boolean isSleeping(Thread thread) {
-        return Stream.of(thread.getStackTrace())
-                .anyMatch(frame -> frame.getMethodName().equals("sleep"));
+    private void awaitRecord() {
+        Apps.await(
+                "the run is recorded",
+                () -> node.locks().jobs().list("", "", 1).jobs().stream()
+                        .anyMatch(job -> job.lastRun().isPresent()));
     }
 
     /** Returns when every instance has decided, and this instance's schedulers have run what it has given them. */
@@ -285,19 +287,28 @@ class RunOnceTakeOverTest {
     @Test
     void anInstanceThatStartsWhileAHandOverRewritesTheCountTakesOver() {
         beginTick().close();
+        awaitRecord();
         var locks = node.locks();
         long count = locks.administration().ticks(COUNT, "", 1).ticks().get(0).tick();
         ConfigurableApplicationContext app;
         try (LockHandle old = locks.lock(LockRequest.exclusive("invoices").owner("old"))) {
             locks.administration().forgetTick(COUNT);
             app = startNew(Scheduling.class, Invoices.class);
-            Apps.await(
-                    "the new instance has found no count",
-                    () -> takeOverThreads().allMatch(RunOnceTakeOverTest::isSleeping));
+            Apps.await("the new instance waits without a count", () -> waiters() == 1);
             assertTrue(locks.runOnce(LockRequest.exclusive(COUNT), count, lock -> {}));
             assertTrue(old.isValid());
         }
         awaitDecision(app);
+        assertEquals(List.of("jobs-1"), runs);
+    }
+
+    /** A full cluster has no room for the count. */
+    @Test
+    void aTickWhoseAttemptsWereNotCountedIsTakenOver() {
+        beginTick().close();
+        awaitRecord();
+        node.locks().administration().forgetTick(COUNT);
+        awaitDecision(startNew(Scheduling.class, Invoices.class));
         assertEquals(List.of("jobs-1"), runs);
     }
 
