@@ -1,5 +1,8 @@
 package io.sinkron.spring;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
+import java.beans.PropertyDescriptor;
+import java.lang.reflect.Constructor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -7,13 +10,18 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.BeanUtils;
+import org.springframework.core.KotlinDetector;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ObjectUtils;
+import tools.jackson.core.JsonParser;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
+import tools.jackson.databind.DeserializationContext;
 import tools.jackson.databind.DeserializationFeature;
 import tools.jackson.databind.MapperFeature;
 import tools.jackson.databind.cfg.MapperConfig;
@@ -21,7 +29,9 @@ import tools.jackson.databind.deser.BeanDeserializerBuilder;
 import tools.jackson.databind.deser.SettableBeanProperty;
 import tools.jackson.databind.deser.ValueDeserializerModifier;
 import tools.jackson.databind.deser.impl.SetterlessProperty;
+import tools.jackson.databind.introspect.Annotated;
 import tools.jackson.databind.introspect.AnnotatedClass;
+import tools.jackson.databind.introspect.AnnotatedConstructor;
 import tools.jackson.databind.introspect.AnnotatedField;
 import tools.jackson.databind.introspect.AnnotatedMember;
 import tools.jackson.databind.introspect.AnnotatedMethod;
@@ -43,15 +53,18 @@ final class Jackson2Formats {
     /** Returns a copy of a mapper that is only for reading. */
     static JsonMapper acceptedBy(JsonMapper own) {
         DeserializationConfig config = own.deserializationConfig();
+        boolean hasOldDefaults = own.isEnabled(MapperFeature.USE_GETTERS_AS_SETTERS);
         JsonMapper lenient = own.rebuild()
                 .disable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
                 .enable(MapperFeature.ALLOW_FINAL_FIELDS_AS_MUTATORS, MapperFeature.USE_GETTERS_AS_SETTERS)
                 // Spring Boot 3 found these names with a module, but spring.jackson.use-jackson2-defaults ignores them.
                 .enable(MapperFeature.DETECT_PARAMETER_NAMES)
-                // A missing property keeps the initial value of its field only with the default constructor.
-                .constructorDetector(config.getConstructorDetector().withAllowImplicitWithDefaultConstructor(false))
-                .annotationIntrospector(
-                        AnnotationIntrospectorPair.create(new EnumNames(), config.getAnnotationIntrospector()))
+                .constructorDetector(config.getConstructorDetector()
+                        .withAllowImplicitWithDefaultConstructor(!hasOldDefaults
+                                && config.getConstructorDetector().allowImplicitWithDefaultConstructor()))
+                .annotationIntrospector(AnnotationIntrospectorPair.create(
+                        AnnotationIntrospectorPair.create(new EnumNames(), config.getAnnotationIntrospector()),
+                        new DefaultConstructors()))
                 .build();
         JsonMapper withOldNames = lenient.rebuild()
                 .disable(MapperFeature.FIX_FIELD_NAME_UPPER_CASE_PREFIX)
@@ -59,8 +72,7 @@ final class Jackson2Formats {
                         AnnotationIntrospectorPair.create(config.getAnnotationIntrospector(), new AccessorNames()))
                 .build();
         SimpleModule module = new SimpleModule("sinkron-jackson2")
-                .setDeserializerModifier(
-                        new Properties(withOldNames, own.isEnabled(MapperFeature.USE_GETTERS_AS_SETTERS)));
+                .setDeserializerModifier(new Properties(withOldNames, hasOldDefaults));
         return lenient.rebuild().addModule(module).build();
     }
 
@@ -76,6 +88,35 @@ final class Jackson2Formats {
                     aliases[i] = ObjectUtils.addObjectToArray(aliases[i], constants[i].name());
                 }
             }
+        }
+    }
+
+    /**
+     * Prefers a default constructor, with which a missing property keeps the initial value of its field. Jackson 3's
+     * choice stays if another constructor has an annotated parameter, or one for a property without a setter.
+     */
+    private static final class DefaultConstructors extends NopAnnotationIntrospector {
+        private static final long serialVersionUID = 1L;
+
+        @Override
+        public JsonCreator.@Nullable Mode findCreatorAnnotation(MapperConfig<?> config, Annotated member) {
+            if (!(member instanceof AnnotatedConstructor constructor) || constructor.getParameterCount() == 0) {
+                return null;
+            }
+            Class<?> type = constructor.getDeclaringClass();
+            List<Constructor<?>> all = List.of(type.getDeclaredConstructors());
+            boolean isNeeded = type.isRecord()
+                    || KotlinDetector.isKotlinType(type)
+                    || all.stream().allMatch(each -> each.getParameterCount() > 0)
+                    || all.stream()
+                            .flatMap(each -> Stream.of(each.getParameters()))
+                            .anyMatch(each -> each.getAnnotations().length > 0 || isReadOnly(type, each.getName()));
+            return isNeeded ? null : JsonCreator.Mode.DISABLED;
+        }
+
+        private static boolean isReadOnly(Class<?> type, String name) {
+            PropertyDescriptor property = BeanUtils.getPropertyDescriptor(type, name);
+            return property != null && property.getWriteMethod() == null;
         }
     }
 
@@ -128,10 +169,13 @@ final class Jackson2Formats {
             for (SettableBeanProperty property : properties) {
                 if (property instanceof SetterlessProperty
                         && !usesAllGetters
-                        && property.getMetadata().getMergeInfo() == null
-                        && !hasFieldFor((AnnotatedMethod) property.getMember(), bean.get())) {
-                    builder.removeProperty(property.getFullName());
-                    builder.addIgnorable(property.getName());
+                        && property.getMetadata().getMergeInfo() == null) {
+                    if (hasFieldFor((AnnotatedMethod) property.getMember(), bean.get())) {
+                        builder.addOrReplaceProperty(new KeptCollection(property), true);
+                    } else {
+                        builder.removeProperty(property.getFullName());
+                        builder.addIgnorable(property.getName());
+                    }
                 }
             }
             return builder;
@@ -146,6 +190,41 @@ final class Jackson2Formats {
             return StreamSupport.stream(bean.getClassInfo().fields().spliterator(), false)
                     .filter(field -> !taken.contains(field) && !field.isTransient())
                     .anyMatch(field -> result.isAssignableFrom(ResolvableType.forField(field.getAnnotated())));
+        }
+    }
+
+    /** Fills a getter's collection only if the object keeps it, so that the getter returns the same one again. */
+    private static final class KeptCollection extends SettableBeanProperty.Delegating {
+        KeptCollection(SettableBeanProperty setterless) {
+            super(setterless);
+        }
+
+        @Override
+        protected SettableBeanProperty withDelegate(SettableBeanProperty other) {
+            return new KeptCollection(other);
+        }
+
+        @Override
+        public void deserializeAndSet(JsonParser parser, DeserializationContext context, Object bean) {
+            if (isKeptBy(bean)) {
+                super.deserializeAndSet(parser, context, bean);
+            } else {
+                parser.skipChildren();
+            }
+        }
+
+        /** Gets a value that was read before the constructor's arguments. */
+        @Override
+        public void set(DeserializationContext context, Object bean, Object value) {
+            if (isKeptBy(bean)) {
+                super.set(context, bean, value);
+            }
+        }
+
+        @SuppressWarnings("ReferenceEquality") // asks for the same instance
+        private boolean isKeptBy(Object bean) {
+            Object collection = getMember().getValue(bean);
+            return collection != null && collection == getMember().getValue(bean);
         }
     }
 }

@@ -11,9 +11,11 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.sinkron.Codec;
 import java.nio.charset.StandardCharsets;
 import java.time.Month;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.jackson.autoconfigure.JacksonAutoConfiguration;
@@ -110,6 +112,38 @@ class CodecsTest {
         byte[] json = new JsonMapper().writeValueAsBytes(sale);
         assertArrayEquals(json, codec.encode(sale));
         assertArrayEquals(json, codec.encode(codec.decode(json)));
+    }
+
+    /** Only its constructor can set the amount, and it computes a list beside a field of that type. */
+    public static class Price {
+        private final List<String> notes = new ArrayList<>();
+        private long cents;
+
+        protected Price() {}
+
+        public Price(long euros, long discount) {
+            cents = euros * 100 - discount;
+        }
+
+        public long getEuros() {
+            return Math.ceilDiv(cents, 100);
+        }
+
+        public long getDiscount() {
+            return getEuros() * 100 - cents;
+        }
+
+        public List<String> getLines() {
+            return Stream.concat(notes.stream(), Stream.of(cents + " cents")).toList();
+        }
+    }
+
+    @Test
+    void aClassThatJackson3ReadsBackIsReadBackByTheCodec() throws Exception {
+        Codec<Price> codec = new JacksonCodecs(new DefaultListableBeanFactory()).json(Price.class);
+        assertEquals(
+                List.of("1250 cents"),
+                codec.decode(codec.encode(new Price(13, 50))).getLines());
     }
 
     /** Its constructor has no annotations. */
