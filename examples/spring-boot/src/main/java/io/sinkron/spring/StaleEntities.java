@@ -14,6 +14,8 @@ import java.util.WeakHashMap;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 import org.hibernate.Hibernate;
+import org.hibernate.SessionEventListener;
+import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.PersistenceContext;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
@@ -114,7 +116,9 @@ final class StaleEntities {
             if (!rows.hasChanged(entry) && !rows.haveCollectionsChanged(entry)) {
                 return true;
             }
-            if (hasUnflushedChange(entity, entry, session) || !rows.exists(entry)) {
+            if (wouldHideConflict(entry, session)
+                    || hasUnflushedChange(entity, entry, session)
+                    || !rows.exists(entry)) {
                 return false;
             }
         } catch (PersistenceException unreadable) {
@@ -123,9 +127,37 @@ final class StaleEntities {
             }
             return false; // PostgreSQL, for example, reads large objects only in a transaction.
         }
+        List<PersistentCollection<?>> replaced = StoredRows.collectionsOf(entry).toList();
         // The last argument stops the cascade, which would fail at a child that the previous holder has deleted.
         session.refresh(entry.getEntityName(), entity, other -> other == entity);
+        if (!replaced.isEmpty()) {
+            refuseChangesOf(replaced, entry, session);
+        }
         return true;
+    }
+
+    /** A new version would let the caller write on the basis of what it has read before, despite optimistic locking. */
+    private static boolean wouldHideConflict(EntityEntry entry, EventSource session) {
+        return entry.getPersister().isVersioned()
+                || (entry.getPersister().hasCascades()
+                        && Stream.of(session.getPersistenceContextInternal().reentrantSafeEntityEntries())
+                                .anyMatch(each -> each.getValue().getPersister().isVersioned()));
+    }
+
+    /** Hibernate would silently ignore a change of a collection that the caller got before the refresh. */
+    private static void refuseChangesOf(
+            List<PersistentCollection<?>> replaced, EntityEntry owner, EventSource session) {
+        session.addEventListeners(new SessionEventListener() {
+            @Override
+            public void flushStart() {
+                if (replaced.stream().anyMatch(PersistentCollection::isDirty)) {
+                    replaced.forEach(PersistentCollection::clearDirty);
+                    throw new OptimisticLockException("The entity " + owner.getEntityName() + " with the id "
+                            + owner.getId() + " was refreshed for a @WithLock method, and a collection from before that"
+                            + " has been changed. Repeat the transaction, or get the collection from the entity again");
+                }
+            }
+        });
     }
 
     private static boolean hasUnflushedChange(Object entity, EntityEntry entry, EventSource session) {

@@ -35,6 +35,7 @@ import jakarta.persistence.ManyToOne;
 import jakarta.persistence.OneToMany;
 import jakarta.persistence.OneToOne;
 import jakarta.persistence.OrderColumn;
+import jakarta.persistence.Version;
 import java.math.BigDecimal;
 import java.time.DayOfWeek;
 import java.time.Instant;
@@ -185,6 +186,17 @@ class StaleEntitiesTest {
         Box box;
     }
 
+    @Entity(name = "purchase")
+    static class Purchase {
+        @Id
+        long id;
+
+        @Version
+        long version;
+
+        String status = "new";
+    }
+
     record SeatId(long hall, long place) {}
 
     @Embeddable
@@ -289,7 +301,7 @@ class StaleEntitiesTest {
         factory.setDataSource(pool);
         factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
         factory.setManagedTypes(PersistenceManagedTypes.of(
-                Stream.of(Wallet.class, Basket.class, Item.class, Ticket.class, Seat.class, Box.class)
+                Stream.of(Wallet.class, Basket.class, Item.class, Ticket.class, Seat.class, Box.class, Purchase.class)
                         .map(Class::getName)
                         .toArray(String[]::new)));
         factory.setJpaPropertyMap(Map.of(
@@ -492,6 +504,35 @@ class StaleEntitiesTest {
             steps.add("c");
         });
         assertEquals(List.of("a", "b", "c"), stored(wallet -> List.copyOf(wallet.steps)));
+    }
+
+    @Test
+    void aCallersChangeOfACollectionThatWasReplacedIsNotLost() {
+        assertThrows(
+                OptimisticLockingFailureException.class,
+                () -> inTransaction(() -> {
+                    List<String> steps = wallet().steps;
+                    assertEquals(2, steps.size());
+                    previousHolder(wallet -> wallet.cents++);
+                    locked.run(id, () -> {});
+                    steps.add("c");
+                }));
+    }
+
+    @Test
+    void aLockDoesNotDefeatTheCallersOptimisticLocking() {
+        Purchase first = new Purchase();
+        first.id = id;
+        inTransaction(() -> database.persist(first));
+        assertThrows(
+                OptimisticLockingFailureException.class,
+                () -> inTransaction(() -> {
+                    Purchase checked = database.find(Purchase.class, id);
+                    previousHolder(_ -> database.find(Purchase.class, id).status = "cancelled");
+                    locked.run(id, () -> wallet().cents++);
+                    checked.status = "shipped";
+                }));
+        assertEquals("cancelled", database.find(Purchase.class, id).status);
     }
 
     @Test
