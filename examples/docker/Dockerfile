@@ -15,7 +15,7 @@ COPY --from=build --chown=root:root /source/examples/target/sinkron.jar /opt/sin
 COPY --from=build --chown=root:root /source/examples/target/sinkron /opt/sinkron/sinkron
 COPY --from=build --chown=root:root /source/LICENSE /opt/sinkron/LICENSE
 COPY --from=build --chown=root:root /source/examples/src/main/resources/META-INF/licenses /opt/sinkron/licenses
-# The ahead-of-time cache fits only the JVM and the jar that made it, so this stage makes it.
+# The ahead-of-time caches fit only the JVM and the jar that made them, so this stage makes them.
 RUN chmod 755 /opt/sinkron/sinkron && /opt/sinkron/sinkron prepare
 USER 10001:10001
 WORKDIR /var/lib/sinkron

@@ -8,6 +8,7 @@ import java.io.InputStream;
 import java.net.Proxy;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,15 +26,21 @@ public final class Training {
     private Training() {}
 
     /**
-     * Runs the three nodes, and exits with 0 if a short run of {@code sinkron load} against them succeeds. The CLI
-     * commands that this method runs read no options from the environment.
+     * Runs the three nodes, and exits with 0 if a short run of {@code sinkron load} against them succeeds, and then the
+     * training of the commands. The commands read no options from the environment.
+     *
+     * @param arguments the program that starts {@link CommandTraining}, which gets a node's URL as a further argument
      */
     public static void main(String[] arguments) throws IOException, InterruptedException, StartException {
         System.setProperty("sinkron.log.level", "INFO");
         Demo demo = Demo.start(System.out, Optional.empty(), 0, Optional.empty());
         int status;
         try (demo) {
-            status = train(demo.urls()) ? 0 : 1;
+            List<String> commands = new ArrayList<>(List.of(arguments));
+            commands.add(demo.urls().getFirst());
+            status = train(demo.urls())
+                    ? new ProcessBuilder(commands).inheritIO().start().waitFor()
+                    : 1;
         }
         System.exit(status);
     }
@@ -48,7 +55,6 @@ public final class Training {
             }
             Thread.sleep(RETRY_MILLIS);
         }
-        run("cluster status" + option);
         URI metrics = URI.create(urls.get(0) + "/metrics");
         try (InputStream in = metrics.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
             in.readAllBytes();
@@ -56,7 +62,7 @@ public final class Training {
         return true;
     }
 
-    private static boolean run(String command) {
+    static boolean run(String command) {
         return Cli.run(command.split(" "), Map.of(), System.out, System.err) == 0;
     }
 }

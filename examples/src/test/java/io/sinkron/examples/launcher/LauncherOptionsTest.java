@@ -152,6 +152,7 @@ class LauncherOptionsTest {
         run(0, "prepare");
         String cache = "-XX:AOTCache=" + root.toRealPath().resolve("sinkron.aot");
         assertTrue(options().contains(cache));
+        assertTrue(options("queue").contains(cache.replace("sinkron.aot", "sinkron-commands.aot")));
         assertFalse(options("-Xshare:off", "demo").contains(cache));
         write("sinkron.jar", "other");
         assertFalse(options().contains(cache));

@@ -44,7 +44,7 @@ class LauncherTest {
     void aPreparedServerUsesItsCacheAndABadCacheIsIgnored() throws Exception {
         Path home = Files.createDirectory(root.resolve("home"));
         Path jar = home.resolve("sinkron.jar");
-        Path cache = home.resolve("sinkron.aot");
+        Path cache = home.resolve("sinkron-commands.aot");
         writeJar(jar);
         Files.copy(
                 Path.of("src", "main", "sh", "sinkron"), home.resolve("sinkron"), StandardCopyOption.COPY_ATTRIBUTES);
@@ -56,6 +56,7 @@ class LauncherTest {
         long missed =
                 loaded.stream().filter(line -> line.contains("source: file:")).count();
         assertTrue(20 * missed < loaded.size(), missed + " of " + loaded.size() + " classes came from the jar");
+        assertEquals(List.of(), profilesOfAServer());
 
         byte[] whole = Files.readAllBytes(cache);
         Files.write(cache, Arrays.copyOf(whole, whole.length / 2));
@@ -91,6 +92,14 @@ class LauncherTest {
         }
         return Files.readAllLines(log).stream()
                 .filter(line -> line.contains("] io.sinkron."))
+                .toList();
+    }
+
+    /** With the profiles of the training run, the JVM would leave a busy server's code to its quick compiler. */
+    private List<String> profilesOfAServer() throws Exception {
+        return run(0, "-XX:+UnlockDiagnosticVMOptions", "-XX:+AOTPrintTrainingInfo", "server", "--help").stream()
+                .filter(line -> line.contains("io/sinkron/") || line.contains("io.sinkron."))
+                .limit(3)
                 .toList();
     }
 
