@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
@@ -26,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A file is kept while the saved snapshot refers to it, while it is {@linkplain #pin pinned}, or if it was still
  * being written when that snapshot began. The member's state can refer to no other file, because every message in it is
- * either in that snapshot or arrived later.
+ * either in that snapshot or arrived later. Nor can it refer to a file that has only {@linkplain #abandon abandoned}
+ * bodies.
  *
  * <p>Thread-safe. No method waits for the disk while it holds this object's lock, so the event loop may pin files.
  */
@@ -40,6 +42,7 @@ public final class BodyFiles {
     private final Disk disk;
     private final TreeMap<Integer, Long> sizes = new TreeMap<>();
     private final Map<Integer, Integer> pins = new HashMap<>();
+    private final Map<Integer, Long> abandoned = new HashMap<>();
 
     /** The bytes that the saved snapshot refers to in each file. */
     private Map<Integer, Long> saved = Map.of();
@@ -112,8 +115,15 @@ public final class BodyFiles {
         firstLater = firstLaterFile;
     }
 
+    /** Notes that nothing will ever refer to so many bytes of each file. */
+    synchronized void abandon(Map<Integer, Long> bytesByFile) {
+        bytesByFile.forEach((file, bytes) -> abandoned.merge(file, bytes, Long::sum));
+    }
+
+    /** The newest file may still get bodies. */
     private boolean isInUse(int file) {
-        return file >= firstLater || saved.containsKey(file);
+        boolean isAbandoned = file < sizes.lastKey() && Objects.equals(sizes.get(file), abandoned.get(file));
+        return (file >= firstLater && !isAbandoned) || saved.containsKey(file);
     }
 
     /** Returns the size of the files that the member's state may refer to. */
@@ -137,6 +147,7 @@ public final class BodyFiles {
                 .filter(file -> !isInUse(file) && !pins.containsKey(file))
                 .toList();
         unused.forEach(sizes::remove);
+        unused.forEach(abandoned::remove);
         return unused;
     }
 

@@ -190,6 +190,7 @@ public final class FileLogStore implements LogStore {
         writer = new LogOpening(disk, files, options.writeBufferBytes()).open(log, incarnation, state.hardState());
         state.places().written();
         reader = new EntryReader(disk, state.places());
+        bodies.deleteUnused();
         return log.recovered(incarnation, snapshot);
     }
 

@@ -180,6 +180,10 @@ final class FiledSnapshot implements ReferringContent {
             imageBytes += inImage;
         }
 
+        void abandon() {
+            files.abandon(bytesByFile);
+        }
+
         void unpin() {
             files.unpin(bytesByFile.keySet());
         }

@@ -148,4 +148,11 @@ final class FilingSink implements SnapshotSink, FrameSplitter.Parts {
             image.discard();
         }
     }
+
+    /** Discards a snapshot from the leader together with its bodies, to which only its own state would refer. */
+    void abandon() throws IOException {
+        index.abandon();
+        discard();
+        files.deleteUnused();
+    }
 }

@@ -98,7 +98,11 @@ public final class SnapshotIntake {
         Open snapshot = open.remove(file);
         if (snapshot != null) {
             try {
-                snapshot.sink.discard();
+                if (file > 0 && snapshot.sink instanceof FilingSink ofLeader) {
+                    ofLeader.abandon();
+                } else {
+                    snapshot.sink.discard();
+                }
             } catch (IOException e) {
                 // The next start deletes the leftovers.
             }
