@@ -31,7 +31,8 @@ import java.util.TreeMap;
  * such claims are kept one by one.
  *
  * <p><b>Moves</b> are stored in a full state too, from level 2 on, because their source then frees as much. Until it
- * has, the messages exist twice; further moves are refused while that takes more than a small part of the budget.
+ * has, the messages exist twice; further moves are refused while that takes more than a small part of the budget. The
+ * same holds for a topic's copies while their queue is nearly empty, because nothing else could empty the topic.
  *
  * <p><b>The backlog</b> is the bodies and headers of all messages. From level 9 on it has a limit of its own, and the
  * budget {@linkplain #countBodies need not count it}. A queue is also refused early, once it holds {@value #SHARE} times
@@ -58,6 +59,9 @@ public final class QueueTables {
 
     /** A queue may hold this many times as much as is left. So a single one gets eight ninths of a limit. */
     private static final int SHARE = 8;
+
+    /** The size below which a bound queue counts as nearly empty. */
+    private static final int NEARLY_EMPTY_BYTES = 16 << 10;
 
     private final ImageWalk image = new ImageWalk();
     private final Bodies bodies = new Bodies();
@@ -189,14 +193,30 @@ public final class QueueTables {
                     table, room, !isMove, table.messageBytes() - bytesBefore, sizes.backlog + table.backlogBytes());
         }
         long fullAt = full.map(StateFull::budgetBytes).orElse(0L);
-        boolean isExempt = fullAt > 0 && level >= FeatureLevel.V2 && isMove && mayDouble(nowMillis, fullAt);
+        boolean isExempt = fullAt > 0
+                && level >= FeatureLevel.V2
+                && (isMove || drainsTopic(table, op))
+                && mayDouble(nowMillis, fullAt);
         long before = table.messageBytes(true);
         QueueAnswer answer = table.apply(epoch, op, nowMillis, isExempt ? 0 : fullAt);
-        if (isExempt || op instanceof QueueOp.ForgetMoves) {
+        if (isExempt || op instanceof QueueOp.ForgetMoves || op instanceof QueueOp.ForgetCopies) {
             doubledBytes = Math.max(0, doubledBytes + table.messageBytes(true) - before);
             doubledMillis = isExempt ? nowMillis : doubledMillis;
         }
         return answer instanceof StateFull ? full.orElseThrow() : answer;
+    }
+
+    /** Copies look like a plain send. A caller's send is usually refused before it gets into the log. */
+    private boolean drainsTopic(QueueTable table, QueueOp op) {
+        return op instanceof QueueOp.Enqueue
+                && table.messageBytes(true) < NEARLY_EMPTY_BYTES
+                && bindings.all().values().stream().anyMatch(bound -> bound.contains(table.name()));
+    }
+
+    /** Whether a topic's messages may grow by their copies. They may take half of the room that its sends leave. */
+    boolean hasRoomForCopies(String topic) {
+        QueueTable table = existing.get(topic);
+        return table == null || table.messageBytes() / (2 * SHARE) < room.freeBytes;
     }
 
     /** Returns the refusal that a send to a queue gets now; empty if there is room for it. */

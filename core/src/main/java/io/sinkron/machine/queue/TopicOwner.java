@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 
@@ -44,7 +45,7 @@ final class TopicOwner {
     /** The most copies that one operation makes. */
     private static final int MAX_COPIES = 4_096;
 
-    /** Copying adds to the state even if that is full. So it pauses while it is this far ahead of every queue. */
+    /** Copying pauses while it is this far ahead of every queue. */
     private static final int MAX_COPIES_AHEAD = 65_536;
 
     /** The page size for a queue that has refused copies. */
@@ -128,12 +129,10 @@ final class TopicOwner {
                 add.accept(new QueueOp.ForgetCopies(lane.to, List.of()));
             }
         }
-        if (topic.isCopyDue) {
+        if (topic.isCopyDue && mayCopy(topic, bound)) {
+            topic.isCopyDue = false;
             bound.forEach(to -> lane(topic, to));
-            if (bound.stream().anyMatch(to -> lane(topic, to).waiting * (bound.size() - 1) < MAX_COPIES_AHEAD)) {
-                topic.isCopyDue = false;
-                add.accept(new QueueOp.Copy(bound, Math.min(Limits.MAX_MESSAGES, MAX_COPIES / bound.size())));
-            }
+            add.accept(new QueueOp.Copy(bound, Math.min(Limits.MAX_MESSAGES, MAX_COPIES / bound.size())));
         }
         for (CopyLane lane : List.copyOf(topic.lanes.values())) {
             boolean isIdle = lane.transfer == null && lane.arrived.size() <= page && lane.unbinds.isEmpty();
@@ -142,6 +141,14 @@ final class TopicOwner {
                 add.accept(new QueueOp.TakeCopies(lane.to, lane.obstacle.isEmpty() ? Limits.MAX_MESSAGES : SHORT_PAGE));
             }
         }
+    }
+
+    /** Copying adds to the state even if that is full. So once room is short, it keeps pace with the slowest queue. */
+    private boolean mayCopy(OwnedQueue topic, List<String> bound) {
+        LongStream waiting = bound.stream().map(topic.lanes::get).mapToLong(lane -> lane == null ? 0 : lane.waiting);
+        return replica.get().hasRoomForCopies(topic.name)
+                ? waiting.anyMatch(count -> count * bound.size() < MAX_COPIES_AHEAD)
+                : waiting.allMatch(count -> count == 0);
     }
 
     private static CopyLane lane(OwnedQueue topic, String to) {

@@ -1,0 +1,101 @@
+package io.sinkron;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.queue.Delivery;
+import io.sinkron.queue.Message;
+import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.QueueFullException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Nobody can receive from a topic, so its backlog must be able to leave it however full the cluster is. */
+@Timeout(60)
+class TopicBacklogTest {
+    private static final int BUDGET = 4 << 20;
+    private static final Duration WAIT = Duration.ofSeconds(20);
+
+    @TempDir
+    private Path folder;
+
+    private Sinkron start(long backlogLimit) throws Exception {
+        Sinkron node = Sinkron.builder()
+                .node("n1")
+                .dataDirectory(folder)
+                .logSegmentBytes(512 << 10)
+                .stateBudget(BUDGET)
+                .backlogLimit(backlogLimit)
+                .start();
+        node.awaitReady(WAIT);
+        while (node.cluster().status().state().backlog().limitBytes() != backlogLimit) {
+            Thread.sleep(20);
+        }
+        return node;
+    }
+
+    private static MessageQueue<byte[]> queue(Sinkron node, String name) {
+        return node.queue(name, Codec.bytes());
+    }
+
+    /** Sends messages of this size until they are refused, and returns their number. */
+    private static long fill(MessageQueue<byte[]> queue, int bytes) {
+        assertThrows(QueueFullException.class, () -> {
+            while (true) {
+                queue.sendAll(Collections.nCopies(100, Message.of(new byte[bytes])));
+            }
+        });
+        return queue.stats().ready();
+    }
+
+    private static void take(MessageQueue<byte[]> queue, long count) {
+        for (long left = count; left > 0; ) {
+            List<Delivery<byte[]>> deliveries = queue.receive((int) Math.min(left, 1_000), WAIT);
+            assertTrue(!deliveries.isEmpty(), left + " of " + count + " copies don't arrive");
+            deliveries.stream().map(Delivery::ackAsync).toList().forEach(CompletableFuture::join);
+            left -= deliveries.size();
+        }
+    }
+
+    @Test
+    void copiesForAStuckQueueStayWithinTheBudget() throws Exception {
+        try (Sinkron node = start(64 << 20)) {
+            long count = fill(queue(node, "placed"), 10);
+            queue(node, "mail").reconfigure(settings -> settings.maxLength(1));
+            node.queues().bind("placed", "mail");
+            node.queues().bind("placed", "billing");
+            for (int round = 0; round < 25; round++) {
+                queue(node, "billing").receive(1_000, Duration.ofMillis(20)).forEach(Delivery::ack);
+                int percent = node.cluster().status().state().percent();
+                assertTrue(percent <= 100, percent + " %");
+            }
+            queue(node, "mail").reconfigure(settings -> settings.maxLength(0));
+            node.queues().unbind("placed", "billing");
+            take(queue(node, "mail"), count);
+        }
+    }
+
+    @Test
+    void aBacklogAboveALoweredLimitIsConsumed() throws Exception {
+        long count;
+        try (Sinkron node = start(8 << 20)) {
+            queue(node, "mail").reconfigure(settings -> settings.maxBytes(1));
+            node.queues().bind("placed", "mail");
+            fill(queue(node, "placed"), 5_000);
+            count = queue(node, "placed").stats().enqueued();
+        }
+        try (Sinkron node = start(6 << 20)) {
+            queue(node, "mail").reconfigure(settings -> settings.maxBytes(0));
+            assertThrows(QueueFullException.class, () -> queue(node, "mail").send(new byte[1]));
+            take(queue(node, "mail"), count);
+            assertEquals(count, queue(node, "mail").stats().enqueued());
+        }
+    }
+}
