@@ -43,6 +43,12 @@
     <Field name="number"/>
     <Bug pattern="AT_NONATOMIC_64BIT_PRIMITIVE"/>
   </Match>
+  <!-- Each read has a range of its own. -->
+  <Match>
+    <Class name="io.sinkron.wal.FiledSnapshot$Range"/>
+    <Field name="toSkip"/>
+    <Bug pattern="AT_NONATOMIC_64BIT_PRIMITIVE"/>
+  </Match>
   <!-- Only the transaction's thread uses this. -->
   <Match>
     <Class name="io.sinkron.spring.support.Transaction"/>
@@ -112,8 +118,8 @@
   </Match>
   <!-- Only the relay's thread uses these. -->
   <Match>
-    <Class name="io.sinkron.outbox.Forwarder"/>
-    <Field name="~pass|hasLeftRows|pollNanos"/>
+    <Class name="~io\.sinkron\.outbox\.(Forwarder|Lease)"/>
+    <Field name="~pass|hasLeftRows|pollNanos|term|sharedUntilNanos"/>
     <Bug pattern="AT_NONATOMIC_64BIT_PRIMITIVE,AT_NONATOMIC_OPERATIONS_ON_SHARED_VARIABLE,AT_STALE_THREAD_WRITE_OF_PRIMITIVE"/>
   </Match>
 </FindBugsFilter>

@@ -121,7 +121,7 @@ public final class BodyFiles {
     }
 
     /** The newest file may still get bodies. */
-    private boolean isInUse(int file) {
+    private synchronized boolean isInUse(int file) {
         boolean isAbandoned = file < sizes.lastKey() && Objects.equals(sizes.get(file), abandoned.get(file));
         return (file >= firstLater && !isAbandoned) || saved.containsKey(file);
     }
