@@ -231,6 +231,17 @@ class SnapshotTest {
         assertEquals(s.node(1).stateHash(), s.node(3).stateHash());
     }
 
+    /** An open snapshot keeps the files of its backlog on the leader's disk. */
+    @Test
+    void a_transfer_to_a_follower_that_stays_silent_is_given_up() {
+        RaftScenario s = slowFollower(TINY).heal().runUntilUnderWay(1, 3, InstallSnapshot.class);
+        s.dropAll().isolate(3).propose(1, "more");
+        s.stabilise().compact(1).run(60_000).heal();
+        s.runUntilUnderWay(1, 3, InstallSnapshot.class);
+        assertEquals(12, s.underWay(1, 3, InstallSnapshot.class).getFirst().index());
+        s.run(1_000).expectCommit(3, 12);
+    }
+
     @Test
     void S20_no_more_pieces_than_the_window_are_under_way() {
         RaftScenario s = slowFollower(TINY).heal().runUntilUnderWay(1, 3, InstallSnapshot.class);
