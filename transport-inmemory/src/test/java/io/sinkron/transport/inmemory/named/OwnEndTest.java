@@ -91,6 +91,21 @@ class OwnEndTest {
         });
     }
 
+    @Test
+    void aPutThroughAWriterDoesNotKeepTheEntrysOwnEnd() {
+        nodes.run(CLIENT, () -> {
+            CoherentCache<String, Long> cache = nodes.node(CLIENT)
+                    .cache(CacheConfig.builder("written", Codec.utf8(), Codec.longs())
+                            .writer(new VersionedStore())
+                            .build());
+            cache.put("k", 1L, Duration.ofMinutes(5));
+            cache.replaceIfVersion("k", cache.getEntry("k").orElseThrow().version(), 2L);
+            assertEquals(5, minutesLeft(cache, "k"));
+            cache.put("k", 3L);
+            assertEquals(0, minutesLeft(cache, "k"));
+        });
+    }
+
     private static CacheConfig.Builder<String, Long> loading(String name) {
         return CacheConfig.builder(name, Codec.utf8(), Codec.longs()).loader(key -> 1L);
     }
