@@ -3,12 +3,14 @@ package io.sinkron.transport.inmemory.named;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Bytes;
 import io.sinkron.CallOptions;
 import io.sinkron.Codec;
 import io.sinkron.Effort;
+import io.sinkron.IndeterminateException;
 import io.sinkron.Refusal;
 import io.sinkron.SinkronException;
 import io.sinkron.cache.CacheConfig;
@@ -25,6 +27,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -63,6 +66,29 @@ class DatabaseFirstTest {
     @Test
     void failingWritersLoseNoUpdate() {
         run(SimulatedNodes.SEED, List.of(Trouble.NONE, Trouble.CLEARS));
+    }
+
+    @Test
+    void anUpdateThatOverlapsAClearIsNotAppliedAgainByItsRetry() {
+        try (SimulatedNodes cluster = new SimulatedNodes(Memory.REPLICATED)) {
+            VersionedStore store = new VersionedStore();
+            store.seed("k", 100L);
+            CoherentCache<String, Long> cache = cluster.node(0)
+                    .cache(CacheConfig.builder("accounts", Codec.utf8(), Codec.longs())
+                            .loader(store)
+                            .writer(store.after(() -> cluster.sleepUninterruptibly(0, ofMillis(500))))
+                            .build());
+            Supplier<CompletableFuture<?>> deposit = () -> cache.computeAsync(
+                    "k", (_, cents) -> cents + 10, PutOptions.DEFAULT, CallOptions.DEFAULT.idempotent("deposit"));
+            CompletableFuture<?> first = cluster.call(0, deposit::get);
+            cluster.pass(ofMillis(250));
+            cluster.run(0, cache::invalidateAll);
+            cluster.until(first::isDone);
+            CompletableFuture<?> retry = cluster.call(0, deposit::get);
+            cluster.until(retry::isDone);
+            assertInstanceOf(IndeterminateException.class, first.exceptionNow());
+            assertEquals(Optional.of(110L), cluster.call(0, () -> cache.get("k")));
+        }
     }
 
     @Tag("slow")
