@@ -135,6 +135,18 @@ class OnlyCopiesTest {
     }
 
     @Test
+    void aKeyThatTheTransactionHasEvictedIsAbsentForItsPut() {
+        here.put(key, "old");
+        apps.inTransaction(() -> {
+            here.evict(key);
+            assertNull(here.putIfAbsent(key, "new"));
+            assertEquals(
+                    "old", Apps.inThread(() -> there.get(key, String.class)).join());
+        });
+        assertEquals("new", there.get(key, String.class));
+    }
+
+    @Test
     void anUnreadableValueIsAnErrorForADirectReadAndAMissForAMethod() {
         apps.here("items").put(key, new Item("tea"));
         Cache items = apps.there("items");
