@@ -12,6 +12,7 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoField;
 import java.time.temporal.Temporal;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Date;
 import java.util.List;
@@ -34,8 +35,10 @@ import org.hibernate.type.BasicType;
 import org.hibernate.type.ComponentType;
 import org.hibernate.type.EntityType;
 import org.hibernate.type.Type;
+import org.hibernate.type.descriptor.java.SerializableJavaType;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
+import org.springframework.util.SerializationUtils;
 
 /**
  * Compares what a Hibernate session has loaded with the database. It reads on that session's connection, but through a
@@ -229,16 +232,22 @@ final class StoredRows implements AutoCloseable {
                                 parts.getPropertyValue(loaded, i)));
             case EntityType _ -> Objects.deepEquals(idOf(type, stored), idOf(type, loaded));
             case BasicType<?> _ when stored == null || loaded == null -> stored == null && loaded == null;
-            // The last two tests are for converted values and for JSON, whose classes may lack equals().
+            // A value that doesn't even equal its own copy can't be compared.
             case BasicType<?> basic ->
-                type.isEqual(stored, loaded)
+                isEqual(basic, stored, loaded)
                         || isRounded(stored, loaded)
-                        || Objects.deepEquals(
-                                basic.convertToRelationalValue(stored), basic.convertToRelationalValue(loaded))
-                        || Objects.deepEquals(
-                                type.disassemble(stored, session, null), type.disassemble(loaded, session, null));
+                        || !isEqual(basic, basic.deepCopy(loaded, session.getFactory()), loaded);
             default -> true;
         };
+    }
+
+    /** The later tests are for converted, serialized and JSON values, whose classes may lack {@code equals}. */
+    private boolean isEqual(BasicType<?> type, @Nullable Object one, @Nullable Object other) {
+        return type.isEqual(one, other)
+                || Objects.deepEquals(type.convertToRelationalValue(one), type.convertToRelationalValue(other))
+                || Objects.deepEquals(type.disassemble(one, session, null), type.disassemble(other, session, null))
+                || (type.getJavaTypeDescriptor() instanceof SerializableJavaType
+                        && Arrays.equals(SerializationUtils.serialize(one), SerializationUtils.serialize(other)));
     }
 
     private @Nullable Object idOf(Type association, @Nullable Object entityOrId) {

@@ -36,6 +36,7 @@ import jakarta.persistence.OneToMany;
 import jakarta.persistence.OneToOne;
 import jakarta.persistence.OrderColumn;
 import jakarta.persistence.Version;
+import java.io.Serializable;
 import java.math.BigDecimal;
 import java.time.DayOfWeek;
 import java.time.Instant;
@@ -47,6 +48,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -197,6 +199,42 @@ class StaleEntitiesTest {
         String status = "new";
     }
 
+    /** Has values that can't be compared with {@code equals}, nor in the form in which they are stored. */
+    @Entity(name = "profile")
+    static class Profile {
+        @Id
+        long id;
+
+        long visits;
+
+        @JdbcTypeCode(SqlTypes.JSON)
+        Theme shown = new Theme();
+
+        @Column(length = 1_000)
+        Theme saved = new Theme();
+
+        @Convert(converter = Salted.class)
+        Motto secret = new Motto();
+    }
+
+    public static class Theme implements Serializable {
+        private static final long serialVersionUID = 1L;
+
+        public String colour = "blue";
+    }
+
+    static class Salted implements AttributeConverter<Motto, String> {
+        @Override
+        public String convertToDatabaseColumn(Motto motto) {
+            return UUID.randomUUID().toString();
+        }
+
+        @Override
+        public Motto convertToEntityAttribute(String text) {
+            return new Motto();
+        }
+    }
+
     record SeatId(long hall, long place) {}
 
     @Embeddable
@@ -300,10 +338,17 @@ class StaleEntitiesTest {
         LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
         factory.setDataSource(pool);
         factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
-        factory.setManagedTypes(PersistenceManagedTypes.of(
-                Stream.of(Wallet.class, Basket.class, Item.class, Ticket.class, Seat.class, Box.class, Purchase.class)
-                        .map(Class::getName)
-                        .toArray(String[]::new)));
+        factory.setManagedTypes(PersistenceManagedTypes.of(Stream.of(
+                        Wallet.class,
+                        Basket.class,
+                        Item.class,
+                        Ticket.class,
+                        Seat.class,
+                        Box.class,
+                        Purchase.class,
+                        Profile.class)
+                .map(Class::getName)
+                .toArray(String[]::new)));
         factory.setJpaPropertyMap(Map.of(
                 "hibernate.hbm2ddl.auto", "create-only", "hibernate.session_factory.statement_inspector", counter));
         factory.afterPropertiesSet();
@@ -517,6 +562,24 @@ class StaleEntitiesTest {
                     locked.run(id, () -> {});
                     steps.add("c");
                 }));
+    }
+
+    @Test
+    void valuesWithoutEqualsAreAConflictOnlyIfTheyHaveChanged() {
+        Profile first = new Profile();
+        first.id = id;
+        inTransaction(() -> database.persist(first));
+        Supplier<Profile> profile = () -> database.find(Profile.class, id);
+        inTransaction(() -> {
+            profile.get().visits++;
+            locked.run(id, () -> profile.get().visits++);
+        });
+        assertEquals(2, profile.get().visits);
+        assertRefused(() -> inTransaction(() -> {
+            profile.get().visits++;
+            previousHolder(_ -> profile.get().shown.colour = "red");
+            locked.run(id, () -> {});
+        }));
     }
 
     @Test
