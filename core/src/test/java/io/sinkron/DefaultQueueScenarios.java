@@ -212,6 +212,7 @@ public final class DefaultQueueScenarios {
         for (String name : List.of("emptied-first", "dropped-first", "holding", "alive", longest)) {
             die(name, "job");
         }
+        queue(dead("not-yet")).reconfigure(settings -> settings.maxDeliveries(1_000));
         reject(dead("emptied-first"), "bad");
         awaitMoves(dead("emptied-first"));
         List.of(dead(dead("emptied-first")), dead("alive"), dead(longest)).forEach(node.queues()::purge);
@@ -222,6 +223,7 @@ public final class DefaultQueueScenarios {
                 .forEach(this::awaitGone);
         assertEquals(1, ready(dead("holding")));
         assertTrue(stats(dead("alive")).isPresent());
+        assertEquals(1_000, settings(dead("not-yet")).maxDeliveries());
         node.queues().drop(dead("dropped-first"));
     }
 

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * knows the stored settings whenever it builds a call.
  *
  * <p>From feature level 9 on, the owner <em>looks</em> at the source in two cases. If the queue is empty and the source
- * is gone, it drops the queue. If the queue has no {@link RetentionNote}, it is from before that level, and keeps a
+ * is gone, it drops the queue, unless a user has configured it. If the queue has no {@link RetentionNote}, it is from before that level, and keeps a
  * retention that is longer than the source's. Not thread-safe.
  */
 @NullMarked
@@ -36,7 +36,7 @@ final class DefaultQueue {
     private @Nullable String source;
 
     private QueueSettings stored = QueueSettings.defaults();
-    private boolean isEmpty;
+    private boolean isUnused;
     private OptionalLong lookAt = OptionalLong.empty();
 
     /** The request of the look that is under way. Only its identity counts. */
@@ -82,12 +82,19 @@ final class DefaultQueue {
     QueueAnswer answered(QueueAnswer answer) {
         if (answer instanceof QueueAnswer.Counted counted) {
             stored = counted.settings();
-            isEmpty = counted.ready() + counted.delayed() + counted.inFlight() == 0;
+            isUnused = counted.ready() + counted.delayed() + counted.inFlight() == 0 && !hasOwnSettings();
         } else if (answer instanceof QueueAnswer.NoSuchQueue) {
             stored = QueueSettings.defaults();
-            isEmpty = false;
+            isUnused = false;
         }
         return RetentionNote.removedFrom(answer);
+    }
+
+    private boolean hasOwnSettings() {
+        QueueSettings usual = QueueSettings.defaults();
+        return stored.visibilityTimeoutMillis() != usual.visibilityTimeoutMillis()
+                || stored.maxDeliveries() != usual.maxDeliveries()
+                || stored.deduplicationWindowMillis() != usual.deduplicationWindowMillis();
     }
 
     /** A new queue has no dead-letter queue yet, and gets its note with that name. */
@@ -134,7 +141,7 @@ final class DefaultQueue {
     }
 
     boolean needsLook() {
-        return source != null && (isEmpty || isFromBeforeNotes());
+        return source != null && (isUnused || isFromBeforeNotes());
     }
 
     /** Returns when the next look is due, after a count; empty for never. */
@@ -171,7 +178,7 @@ final class DefaultQueue {
     Optional<QueueOp> takeOwnStep() {
         Answer answer = seen;
         seen = null;
-        if (answer instanceof QueueAnswer.NoSuchQueue && isEmpty) {
+        if (answer instanceof QueueAnswer.NoSuchQueue && isUnused) {
             return Optional.of(new QueueOp.DropIfEmpty());
         } else if (answer == null || !isFromBeforeNotes()) {
             return Optional.empty();
