@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * knows the stored settings whenever it builds a call.
  *
  * <p>From feature level 9 on, the owner <em>looks</em> at the source in two cases. If the queue is empty and the source
- * is gone, it drops the queue, unless a user has configured it. If the queue has no {@link RetentionNote}, it is from before that level, and keeps a
- * retention that is longer than the source's. Not thread-safe.
+ * is gone, it drops the queue, unless a user has configured it. If the queue has no {@link RetentionNote}, it is from
+ * before that level, and keeps a retention that is longer than the source's. Not thread-safe.
  */
 @NullMarked
 final class DefaultQueue {
