@@ -8,7 +8,6 @@ import io.sinkron.queue.Delivery;
 import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.PurgeOptions;
-import io.sinkron.queue.QueueConsumer;
 import io.sinkron.queue.QueueFullException;
 import io.sinkron.queue.QueueService;
 import java.time.Duration;
@@ -230,11 +229,10 @@ public abstract class TopicScenarios {
         Delivery<String> open = topic.receive(1, Duration.ZERO).get(0);
         assertRefused("close the consumer", () -> queues.bind("placed", "mail"));
         open.ack();
-        try (QueueConsumer _ = topic.subscribe(_ -> {})) {
-            send(1, 2);
-            await(() -> topic.stats().acked() == 2);
-            assertRefused("close the consumer", () -> queues.bind("placed", "mail"));
-        }
+        var waiting = topic.receiveAsync(1, Duration.ofSeconds(30), CallOptions.DEFAULT);
+        assertRefused("close the consumer", () -> queues.bind("placed", "mail"));
+        send(1, 2);
+        waiting.join().get(0).ack();
         queues.bind("placed", "mail");
         assertEquals(send(2, 3), take("mail", 1));
     }
