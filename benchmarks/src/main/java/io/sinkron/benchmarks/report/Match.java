@@ -2,6 +2,7 @@ package io.sinkron.benchmarks.report;
 
 import io.sinkron.benchmarks.report.Entry.Jvm;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -13,6 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.NullMarked;
 
 /** Runs one contest. An entry that fails or hangs is left out, and the others go on. Not thread-safe. */
@@ -22,6 +24,9 @@ final class Match {
 
     /** A JVM that is still compiling gets these turns even if the contest's time is used up. */
     private static final int MIN_TURNS = 2;
+
+    private static final long LOOK_MILLIS = 40;
+    private static final int MAX_LOOKS = 20;
 
     private final Contest contest;
     private final Effort effort;
@@ -60,11 +65,33 @@ final class Match {
         for (int round = 0; round < effort.rounds(); round++) {
             for (Result result : turns) {
                 window(result.entry(), result.pace(), result.windowMillis()).ifPresent(result.windows()::add);
+                awaitQuiet();
             }
             Collections.reverse(turns);
         }
         results.removeIf(result -> failures.containsKey(result.entry()));
         return new Outcome(limits, results, warmUpSeconds, failures);
+    }
+
+    /** What a system still has to do after its window, such as a snapshot, must not fall into the next one's. */
+    private static void awaitQuiet() {
+        List<ProcessHandle> all = ProcessHandle.current().descendants().toList();
+        long before = processorMillis(all);
+        for (int look = 0; look < MAX_LOOKS; look++) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS));
+            long now = processorMillis(all);
+            if (now - before <= LOOK_MILLIS / 2) {
+                return;
+            }
+            before = now;
+        }
+    }
+
+    private static long processorMillis(List<ProcessHandle> processes) {
+        return processes.stream()
+                .flatMap(process -> process.info().totalCpuDuration().stream())
+                .mapToLong(Duration::toMillis)
+                .sum();
     }
 
     /** Returns the entries that haven't failed. */
