@@ -70,6 +70,9 @@ class TopicBacklogTest {
             long count = fill(queue(node, "placed"), 10);
             queue(node, "mail").reconfigure(settings -> settings.maxLength(1));
             node.queues().bind("placed", "mail");
+            while (queue(node, "mail").stats().ready() == 0) {
+                Thread.sleep(20);
+            }
             node.queues().bind("placed", "billing");
             for (int round = 0; round < 25; round++) {
                 queue(node, "billing").receive(1_000, Duration.ofMillis(20)).forEach(Delivery::ack);

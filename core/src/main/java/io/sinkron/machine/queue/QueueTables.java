@@ -83,6 +83,7 @@ public final class QueueTables {
     private int level = FeatureLevel.V1;
     private Sizes sizes = Sizes.NONE;
     private Room room = Room.UNLIMITED;
+    private long bytesAtRoom;
     private boolean countsBodies = true;
     private long fence;
     private long forgottenEarly;
@@ -216,7 +217,7 @@ public final class QueueTables {
     /** Whether a topic's messages may grow by their copies. They may take half of the room that its sends leave. */
     boolean hasRoomForCopies(String topic) {
         QueueTable table = existing.get(topic);
-        return table == null || table.messageBytes() / (2 * SHARE) < room.freeBytes;
+        return table == null || table.messageBytes() / (2 * SHARE) < room.freeBytes - (sizes.all - bytesAtRoom);
     }
 
     /** Returns the refusal that a send to a queue gets now; empty if there is room for it. */
@@ -355,6 +356,7 @@ public final class QueueTables {
     /** Sets the room for more messages and queues, from the next operation on. */
     public void room(Room present) {
         room = present;
+        bytesAtRoom = sizes.all;
     }
 
     /**
