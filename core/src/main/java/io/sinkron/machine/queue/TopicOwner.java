@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -203,7 +204,7 @@ final class TopicOwner {
             MoveTransfer transfer = new MoveTransfer(topic.name, alive, options.maxBatchBytes(), nonces.next(), false);
             lane.transfer = transfer;
             lane.offered = alive.size();
-            transfer.begin().ifPresentOrElse(state::send, () -> backOff(topic, lane, transfer, now));
+            transfer.begin(Optional.empty()).ifPresentOrElse(state::send, () -> backOff(topic, lane, transfer, now));
         }
     }
 
