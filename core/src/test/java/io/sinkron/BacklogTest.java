@@ -242,6 +242,16 @@ class BacklogTest {
     }
 
     @Test
+    void aReceiveReadsTheNextBodiesAhead() throws Exception {
+        Path file = firstFileOfABacklog();
+        try (Sinkron node = start()) {
+            assertEquals(List.of(0), take(queue(node, "jobs"), 1, false));
+            flipBit(file, BODY + BODY / 2);
+            assertEquals(List.of(1), take(queue(node, "jobs"), 1, false));
+        }
+    }
+
+    @Test
     void aLimitNeedsADataDirectory() {
         Sinkron.Builder builder = Sinkron.builder().node("n1").volatileLog().backlogLimit(1 << 30);
         String refusal =

@@ -23,6 +23,9 @@ public final class Bodies {
     /** The heap of a message's entry here, and of its id as a text. */
     private static final int ENTRY_BYTES = 128;
 
+    /** The most payloads that are read ahead together. */
+    private static final int MAX_AHEAD = 256;
+
     /** The messages whose payloads are in memory, oldest first. Those of a purged queue stay until they are evicted. */
     private final Set<StoredMessage> resident = new LinkedHashSet<>();
 
@@ -88,6 +91,40 @@ public final class Bodies {
             }
         }
         return unwritten;
+    }
+
+    /** Chooses the first of these messages to be read ahead, up to one that is in memory. */
+    Ahead ahead(Iterator<StoredMessage> next, long maxBytes) {
+        Ahead ahead = new Ahead();
+        for (long bytes = 0; next.hasNext() && ahead.messages.size() < MAX_AHEAD; ) {
+            StoredMessage message = next.next();
+            bytes += heapOf(message);
+            if (bytes > maxBytes || message.payload.isInMemory() || !message.payload.isInFile()) {
+                break;
+            }
+            ahead.messages.add(message);
+        }
+        return ahead;
+    }
+
+    /** Payloads that return to memory before a consumer asks for them. */
+    public final class Ahead {
+        private final List<StoredMessage> messages = new ArrayList<>();
+
+        private Ahead() {}
+
+        /** Returns where the payloads are. */
+        public List<BodyRef> refs() {
+            return messages.stream().map(message -> message.payload.ref()).toList();
+        }
+
+        /** Takes the payloads at those places. That of a message that has gone meanwhile stays until it is evicted. */
+        public void restore(Iterator<Payload> read) {
+            for (StoredMessage message : messages) {
+                message.payload.restore(read.next());
+                added(message);
+            }
+        }
     }
 
     /** Returns a message as consumers see it, with this receipt. */

@@ -128,6 +128,12 @@ public final class Payload {
         position = newPosition;
     }
 
+    /** Takes back the content that was read from its file. */
+    void restore(Payload read) {
+        body = read.body;
+        headers = read.headers;
+    }
+
     /** Frees the memory of a payload that is in a file. */
     void release() {
         body = null;

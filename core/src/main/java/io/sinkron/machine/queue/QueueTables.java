@@ -382,6 +382,11 @@ public final class QueueTables {
         return bodies;
     }
 
+    /** Returns the payloads that a queue delivers next and that are only in files, up to so many bytes of heap. */
+    public Bodies.Ahead ahead(String queue, long maxBytes) {
+        return bodies.ahead(table(queue).ready(), maxBytes);
+    }
+
     /** Lets this member move payloads to its files from now on. O(n). */
     public void useFiles() {
         bodies.track();

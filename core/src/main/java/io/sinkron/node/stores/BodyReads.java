@@ -35,7 +35,12 @@ final class BodyReads {
 
     private static final long MAX_STOP_NANOS = Duration.ofSeconds(5).toNanos();
 
-    private record Read(Bodies.Unread unread, String queue, Asker asker) {}
+    /** A receive also reads the next bodies, up to this size and to one part in so many of the budget. */
+    private static final int AHEAD_BYTES = 256 << 10;
+
+    private static final int AHEAD_PART = 64;
+
+    private record Read(Bodies.Unread unread, Bodies.Ahead ahead, String queue, Asker asker) {}
 
     private final Stores stores;
     private final Outputs outputs;
@@ -55,7 +60,13 @@ final class BodyReads {
     void read(Bodies.Unread unread, String queue, Asker asker) {
         List<BodyRef> refs = new ArrayList<>();
         unread.answers().forEach(answer -> refs.addAll(AnswerBodies.missing(answer, unread)));
-        open.put(++lastNumber, new Read(unread, queue, asker));
+        // While reads overlap, many backlogs may be draining, and they would evict each other's bodies.
+        boolean readsAhead =
+                open.isEmpty() && unread.answers().stream().anyMatch(QueueAnswer.Received.class::isInstance);
+        long aheadBytes = Math.min(AHEAD_BYTES, stores.state().budget().bytes() / AHEAD_PART);
+        Bodies.Ahead ahead = stores.state().queues().ahead(queue, readsAhead ? aheadBytes : 0);
+        refs.addAll(ahead.refs());
+        open.put(++lastNumber, new Read(unread, ahead, queue, asker));
         outputs.add(new NodeEffect.ReadBodies(lastNumber, refs));
     }
 
@@ -75,6 +86,7 @@ final class BodyReads {
                 result.bodies().stream().map(Payload::decode).iterator();
         List<QueueAnswer> whole = new ArrayList<>();
         read.unread.answers().forEach(answer -> whole.add(AnswerBodies.fill(answer, read.unread, payloads)));
+        read.ahead.restore(payloads);
         read.asker.answered(new QueueReply.Executed(whole), now);
     }
 
@@ -86,7 +98,6 @@ final class BodyReads {
                 List<String> receipts = received.deliveries().stream()
                         .map(QueueAnswer.Delivery::receipt)
                         .toList();
-
                 QueueOp nack = new QueueOp.Nack(receipts, QueueTable.UNDELIVERED, false, "", false);
                 parts.add(new QueueCommand.Execute(
                         read.queue, stores.state().queues().epoch(read.queue), List.of(nack)));
