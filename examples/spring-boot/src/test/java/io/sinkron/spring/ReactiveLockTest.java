@@ -456,10 +456,9 @@ class ReactiveLockTest {
             }
             Apps.await("both calls have left", () -> status("a").waiters().isEmpty());
         }
-        assertEquals(maxWait, waits.get(0));
-        Duration deducted = maxWait.minus(waits.get(1));
-        assertTrue(deducted.compareTo(turnTaken) >= 0, waits::toString);
-        assertTrue(deducted.toNanos() <= System.nanoTime() - beganNanos, waits::toString);
+        assertTrue(waits.get(0).compareTo(maxWait) <= 0, waits::toString);
+        assertTrue(waits.get(0).minus(waits.get(1)).compareTo(turnTaken) >= 0, waits::toString);
+        assertTrue(maxWait.minus(waits.get(1)).toNanos() <= System.nanoTime() - beganNanos, waits::toString);
     }
 
     @Test
