@@ -140,8 +140,9 @@ public final class StateLoader {
             if (size - read - Long.BYTES < length) {
                 break;
             }
-            WireReader in = new WireReader(
-                    ByteBuffer.wrap(waiting, read + Long.BYTES, (int) length).slice());
+            // What is decoded may keep parts of its input, and the next piece overwrites the buffer.
+            int from = read + Long.BYTES;
+            WireReader in = new WireReader(Bytes.wrap(Arrays.copyOfRange(waiting, from, from + (int) length)));
             while (in.remaining() > 0) {
                 load(in);
             }
