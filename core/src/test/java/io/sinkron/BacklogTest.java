@@ -134,11 +134,11 @@ class BacklogTest {
             send(queue(node, "jobs"), 0, COUNT);
             takeSnapshot(node);
             takeSnapshot(node);
+            assertEquals(1, bytesOf(BodyFiles::isBodyFile) / (double) (COUNT * BODY), 0.01, "each is written once");
             send(queue(node, "jobs"), COUNT, COUNT + 50);
             assertTrue(node.cluster().status().state().contents().messages() <= 200L * (COUNT + 50));
         }
         assertTrue(bytesOf(name -> name.endsWith(".snap")) < 200L * COUNT);
-        assertEquals(1, bytesOf(BodyFiles::isBodyFile) / (double) ((COUNT + 50) * BODY), 0.03, "each is written once");
         try (Sinkron node = start()) {
             QueuedMessage<byte[]> first = queue(node, "jobs")
                     .peek(MessageState.READY, "", 5)
