@@ -1,7 +1,9 @@
 package io.sinkron.spring;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonValue;
 import java.beans.PropertyDescriptor;
+import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Constructor;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,7 +95,8 @@ final class Jackson2Formats {
 
     /**
      * Prefers a default constructor, with which a missing property keeps the initial value of its field. Jackson 3's
-     * choice stays if another constructor has an annotated parameter, or one for a property without a setter.
+     * choice stays if another constructor has an annotated parameter, or one for a property without a setter. A
+     * constructor with a single parameter stays too, because it may take the whole value.
      */
     private static final class DefaultConstructors extends NopAnnotationIntrospector {
         private static final long serialVersionUID = 1L;
@@ -107,11 +110,29 @@ final class Jackson2Formats {
             List<Constructor<?>> all = List.of(type.getDeclaredConstructors());
             boolean isNeeded = type.isRecord()
                     || KotlinDetector.isKotlinType(type)
-                    || all.stream().allMatch(each -> each.getParameterCount() > 0)
-                    || all.stream()
-                            .flatMap(each -> Stream.of(each.getParameters()))
-                            .anyMatch(each -> each.getAnnotations().length > 0 || isReadOnly(type, each.getName()));
+                    || all.stream().allMatch(each -> each.getParameterCount() > 0);
+            if (!isNeeded && constructor.getParameterCount() == 1) {
+                return takesJsonValue(constructor.getAnnotated()) ? JsonCreator.Mode.DELEGATING : null;
+            }
+            isNeeded |= all.stream()
+                    .flatMap(each -> Stream.of(each.getParameters()))
+                    .anyMatch(each -> each.getAnnotations().length > 0 || isReadOnly(type, each.getName()));
             return isNeeded ? null : JsonCreator.Mode.DISABLED;
+        }
+
+        /** Jackson 3 would expect an object if the parameter has the name of a property. */
+        private static boolean takesJsonValue(Constructor<?> constructor) {
+            Class<?> type = constructor.getDeclaringClass();
+            List<AccessibleObject> members = Stream.of(
+                            type.getDeclaredFields(), type.getDeclaredMethods(), type.getDeclaredConstructors())
+                    .<AccessibleObject>flatMap(Stream::of)
+                    .toList();
+            return Stream.of(type.getConstructors())
+                            .filter(each -> each.getParameterCount() == 1)
+                            .toList()
+                            .equals(List.of(constructor))
+                    && members.stream().anyMatch(each -> each.isAnnotationPresent(JsonValue.class))
+                    && members.stream().noneMatch(each -> each.isAnnotationPresent(JsonCreator.class));
         }
 
         private static boolean isReadOnly(Class<?> type, String name) {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.annotation.JsonValue;
 import io.sinkron.Codec;
 import java.nio.charset.StandardCharsets;
 import java.time.Month;
@@ -144,6 +145,49 @@ class CodecsTest {
         assertEquals(
                 List.of("1250 cents"),
                 codec.decode(codec.encode(new Price(13, 50))).getLines());
+    }
+
+    public static class Email {
+        private String address;
+
+        protected Email() {}
+
+        public Email(String text) {
+            address = text;
+        }
+
+        @JsonValue
+        public String getAddress() {
+            return address;
+        }
+    }
+
+    public static class Code {
+        @JsonValue
+        private String value;
+
+        public Code() {}
+
+        public Code(String value) {
+            this.value = value;
+        }
+
+        public String getValue() {
+            return value;
+        }
+
+        public void setValue(String value) {
+            this.value = value;
+        }
+    }
+
+    record Contact(Email to, Code code) {}
+
+    @Test
+    void aValueClassIsReadWithItsSingleArgumentBesideADefaultConstructor() throws Exception {
+        Codec<Contact> codec = new JacksonCodecs(new DefaultListableBeanFactory()).json(Contact.class);
+        byte[] json = json("{'to':'shop','code':'x1'}");
+        assertArrayEquals(json, codec.encode(codec.decode(json)));
     }
 
     /** Its constructor has no annotations. */
