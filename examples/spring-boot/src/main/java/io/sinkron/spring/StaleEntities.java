@@ -1,6 +1,7 @@
 package io.sinkron.spring;
 
 import io.sinkron.lock.LockHandle;
+import io.sinkron.logging.Log;
 import jakarta.persistence.OptimisticLockException;
 import jakarta.persistence.PersistenceException;
 import java.util.ArrayDeque;
@@ -11,11 +12,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.hibernate.Hibernate;
-import org.hibernate.SessionEventListener;
-import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.engine.spi.PersistenceContext;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
@@ -45,6 +46,11 @@ final class StaleEntities {
 
     private static final Set<SessionFactoryImplementor> WITH_LISTENERS =
             Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+    private static final Log LOG = Log.of(WithLock.class);
+
+    /** The names of the entities that can't be compared. */
+    private static final Set<String> UNPROTECTED = ConcurrentHashMap.newKeySet();
 
     private StaleEntities() {}
 
@@ -113,7 +119,7 @@ final class StaleEntities {
             return true;
         }
         try (StoredRows rows = StoredRows.forReading(session)) {
-            if (!rows.hasChanged(entry) && !rows.haveCollectionsChanged(entry)) {
+            if (!differs(entry, () -> rows.hasChanged(entry) || rows.haveCollectionsChanged(entry))) {
                 return true;
             }
             if (wouldHideConflict(entry, session)
@@ -127,13 +133,28 @@ final class StaleEntities {
             }
             return false; // PostgreSQL, for example, reads large objects only in a transaction.
         }
-        List<PersistentCollection<?>> replaced = StoredRows.collectionsOf(entry).toList();
+        ReplacedValues.watch(entity, entry, session);
         // The last argument stops the cascade, which would fail at a child that the previous holder has deleted.
         session.refresh(entry.getEntityName(), entity, other -> other == entity);
-        if (!replaced.isEmpty()) {
-            refuseChangesOf(replaced, entry, session);
-        }
         return true;
+    }
+
+    /** Hibernate can't translate the comparison's query for every mapping. Such an entity stays unprotected. */
+    private static boolean differs(EntityEntry entry, BooleanSupplier comparison) {
+        try {
+            return comparison.getAsBoolean();
+        } catch (PersistenceException ofDatabase) {
+            throw ofDatabase;
+        } catch (RuntimeException ofMapping) {
+            if (UNPROTECTED.add(entry.getEntityName())) {
+                LOG.warn(
+                        "@WithLock can't compare the entity {} with its row, so load it inside the locked method, or"
+                                + " give it a @Version: {}",
+                        entry.getEntityName(),
+                        ofMapping.toString());
+            }
+            return false;
+        }
     }
 
     /** A new version would let the caller write on the basis of what it has read before, despite optimistic locking. */
@@ -142,22 +163,6 @@ final class StaleEntities {
                 || (entry.getPersister().hasCascades()
                         && Stream.of(session.getPersistenceContextInternal().reentrantSafeEntityEntries())
                                 .anyMatch(each -> each.getValue().getPersister().isVersioned()));
-    }
-
-    /** Hibernate would silently ignore a change of a collection that the caller got before the refresh. */
-    private static void refuseChangesOf(
-            List<PersistentCollection<?>> replaced, EntityEntry owner, EventSource session) {
-        session.addEventListeners(new SessionEventListener() {
-            @Override
-            public void flushStart() {
-                if (replaced.stream().anyMatch(PersistentCollection::isDirty)) {
-                    replaced.forEach(PersistentCollection::clearDirty);
-                    throw new OptimisticLockException("The entity " + owner.getEntityName() + " with the id "
-                            + owner.getId() + " was refreshed for a @WithLock method, and a collection from before that"
-                            + " has been changed. Repeat the transaction, or get the collection from the entity again");
-                }
-            }
-        });
     }
 
     private static boolean hasUnflushedChange(Object entity, EntityEntry entry, EventSource session) {
@@ -212,7 +217,7 @@ final class StaleEntities {
                 return;
             }
             try (StoredRows rows = StoredRows.forWriting(session)) {
-                if (hasChanged.test(rows, entry)) {
+                if (differs(entry, () -> hasChanged.test(rows, entry))) {
                     throw new OptimisticLockException("The entity " + entry.getEntityName() + " with the id "
                             + entry.getId() + " is older than its row, so writing it under the lock '"
                             + locks.getFirst().name() + "' would undo another change. Repeat the transaction, or call"

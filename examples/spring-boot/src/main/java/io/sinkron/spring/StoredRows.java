@@ -26,6 +26,7 @@ import org.hibernate.StatelessSession;
 import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
 import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.dialect.MySQLDialect;
+import org.hibernate.engine.spi.CollectionEntry;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.metamodel.mapping.BasicValuedModelPart;
@@ -157,6 +158,10 @@ final class StoredRows implements AutoCloseable {
         if (collection == null || !collection.wasInitialized() || collection.getRole() == null) {
             return false;
         }
+        CollectionEntry known = session.getPersistenceContextInternal().getCollectionEntry(collection);
+        if (known != null && known.getLoadedPersister() == null) {
+            return false; // It has no rows before its first flush.
+        }
         CollectionPersister type = typeOf(collection, session);
         if (type.isInverse() || type.isOneToMany() || type.isAffectedByEnabledFilters(session)) {
             return false;
@@ -230,6 +235,7 @@ final class StoredRows implements AutoCloseable {
                                 parts.getSubtypes()[i],
                                 parts.getPropertyValue(stored, i),
                                 parts.getPropertyValue(loaded, i)));
+            case EntityType target when stored == null && mayBeHidden(target) -> true;
             case EntityType _ -> Objects.deepEquals(idOf(type, stored), idOf(type, loaded));
             case BasicType<?> _ when stored == null || loaded == null -> stored == null && loaded == null;
             // A value that doesn't even equal its own copy can't be compared.
@@ -239,6 +245,12 @@ final class StoredRows implements AutoCloseable {
                         || !isEqual(basic, basic.deepCopy(loaded, session.getFactory()), loaded);
             default -> true;
         };
+    }
+
+    /** A query gives null for a reference to a row that a restriction or a soft deletion hides. */
+    private boolean mayBeHidden(EntityType target) {
+        var type = target.getAssociatedEntityPersister(session.getFactory());
+        return type.hasWhereRestrictions() || type.getSoftDeleteMapping() != null;
     }
 
     /** The later tests are for converted, serialized and JSON values, whose classes may lack {@code equals}. */

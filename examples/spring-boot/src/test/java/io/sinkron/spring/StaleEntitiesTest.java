@@ -22,6 +22,8 @@ import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.EnumType;
 import jakarta.persistence.Enumerated;
 import jakarta.persistence.FetchType;
+import jakarta.persistence.GeneratedValue;
+import jakarta.persistence.GenerationType;
 import jakarta.persistence.Id;
 import jakarta.persistence.IdClass;
 import jakarta.persistence.Inheritance;
@@ -59,6 +61,7 @@ import org.hibernate.Hibernate;
 import org.hibernate.annotations.JdbcTypeCode;
 import org.hibernate.annotations.NotFound;
 import org.hibernate.annotations.NotFoundAction;
+import org.hibernate.annotations.SQLRestriction;
 import org.hibernate.resource.jdbc.spi.StatementInspector;
 import org.hibernate.type.SqlTypes;
 import org.junit.jupiter.api.AfterAll;
@@ -235,6 +238,39 @@ class StaleEntitiesTest {
         }
     }
 
+    @Entity(name = "customer")
+    @SQLRestriction("gone = false")
+    static class Customer {
+        @Id
+        long id;
+
+        boolean gone = true;
+    }
+
+    @Entity(name = "invoice")
+    static class Invoice {
+        @Id
+        long id;
+
+        long cents;
+
+        @ManyToOne(fetch = FetchType.LAZY)
+        Customer customer;
+
+        @ManyToMany
+        Set<Seat> seats = new HashSet<>();
+    }
+
+    @Entity(name = "cart")
+    static class Cart {
+        @Id
+        @GeneratedValue(strategy = GenerationType.IDENTITY)
+        Long id;
+
+        @ElementCollection
+        List<String> items = new ArrayList<>(List.of("tea"));
+    }
+
     record SeatId(long hall, long place) {}
 
     @Embeddable
@@ -346,7 +382,10 @@ class StaleEntitiesTest {
                         Seat.class,
                         Box.class,
                         Purchase.class,
-                        Profile.class)
+                        Profile.class,
+                        Customer.class,
+                        Invoice.class,
+                        Cart.class)
                 .map(Class::getName)
                 .toArray(String[]::new)));
         factory.setJpaPropertyMap(Map.of(
@@ -580,6 +619,54 @@ class StaleEntitiesTest {
             previousHolder(_ -> profile.get().shown.colour = "red");
             locked.run(id, () -> {});
         }));
+    }
+
+    @Test
+    void aCallersChangeOfAnEmbeddableThatWasReplacedIsNotLost() {
+        inTransaction(() -> wallet().audit = audit());
+        assertThrows(
+                OptimisticLockingFailureException.class,
+                () -> inTransaction(() -> {
+                    Audit audit = wallet().audit;
+                    previousHolder(wallet -> wallet.cents++);
+                    locked.run(id, () -> audit.seen = audit.seen.plusDays(1));
+                }));
+    }
+
+    @Test
+    void aHiddenRowOrAMappingThatCannotBeQueriedIsNoConflict() {
+        inTransaction(() -> {
+            Seat seat = new Seat();
+            seat.hall = id + 7;
+            Invoice invoice = new Invoice();
+            invoice.id = id;
+            invoice.customer = new Customer();
+            invoice.customer.id = id;
+            invoice.seats.add(seat);
+            List.of(seat, invoice.customer, invoice).forEach(database::persist);
+        });
+        Supplier<Invoice> invoice = () -> database.find(Invoice.class, id);
+        inTransaction(() -> {
+            invoice.get().cents++;
+            locked.run(id, () -> invoice.get().cents++);
+        });
+        inTransaction(() -> {
+            assertEquals(1, invoice.get().seats.size());
+            locked.run(id, () -> invoice.get().cents++);
+        });
+        assertEquals(3, invoice.get().cents);
+    }
+
+    /** Its row is inserted at once, but those of its collection only at the flush. */
+    @Test
+    void aNewEntityWithAGeneratedIdIsNotOutdated() {
+        Cart cart = new Cart();
+        inTransaction(() -> {
+            database.persist(cart);
+            locked.run(id, () -> cart.items.add("milk"));
+        });
+        inTransaction(
+                () -> assertEquals(2, database.find(Cart.class, cart.id).items.size()));
     }
 
     @Test
