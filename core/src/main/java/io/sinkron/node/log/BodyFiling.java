@@ -65,7 +65,7 @@ public final class BodyFiling {
 
     /** Begins to move the bodies of a state that is new, or has just reached level 9. Returns whether it did. */
     public boolean begin(ReplicatedState state) {
-        if (!usesFiles() || state.level() < FeatureLevel.V9 || bodies(state).isTracking()) {
+        if (!mustBegin(state)) {
             return false;
         }
         state.queues().useFiles();
@@ -74,15 +74,19 @@ public final class BodyFiling {
         return true;
     }
 
+    private boolean mustBegin(ReplicatedState state) {
+        return usesFiles() && state.level() >= FeatureLevel.V9 && !bodies(state).isTracking();
+    }
+
     private static Bodies bodies(ReplicatedState state) {
         return state.queues().bodies();
     }
 
-    /** Whether entries must wait, because the bodies of earlier ones take too much heap. */
+    /** Whether entries must wait, because the bodies of earlier ones take too much heap, or aren't tracked yet. */
     boolean isBehind(ReplicatedState state) {
         // A full disk is emptied by consuming, which needs entries to be applied.
         long allowed = isDiskFull ? limits.stateBudgetBytes() : limits.stateBudgetBytes() / KEPT_PART * 2;
-        return bodies(state).residentBytes() - inheritedBytes > allowed;
+        return mustBegin(state) || bodies(state).residentBytes() - inheritedBytes > allowed;
     }
 
     /** Frees the memory of bodies that are in files, and returns the next step if one is due. */
@@ -119,7 +123,10 @@ public final class BodyFiling {
                 position += payload.length();
             }
         }
+        long before = bodies(state).residentBytes();
         bodies(state).evict(keptBytes, 0);
+        // New entries get only half of the freed heap, or a replay would keep refilling all of it.
+        inheritedBytes = Math.max(0, inheritedBytes - (before - bodies(state).residentBytes()) / 2);
     }
 
     /** Whether the files have so much waste that a snapshot should be taken to free it. */
