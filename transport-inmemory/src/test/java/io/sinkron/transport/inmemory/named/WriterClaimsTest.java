@@ -34,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -307,6 +308,26 @@ class WriterClaimsTest {
             assertEquals(Optional.of(11L), cache(CLIENT).merge("k", 1L, Long::sum), "it needs no more room");
             assertTrue(cache(CLIENT).remove("k"));
         });
+    }
+
+    @Test
+    void aRepetitionReturnsTheResultThatAFullClusterHadNoRoomFor() {
+        start(Origin.PUT, options());
+        store.seed("row", 10);
+        nodes.fillBudget();
+        nodes.until(() -> nodes.node(CLIENT).cluster().status().state().isFull());
+        CallOptions once = PATIENT.idempotent("once");
+        Supplier<Optional<Long>> merge =
+                () -> nodes.await(cache(CLIENT).mergeAsync("row", 3L, Long::sum, PutOptions.DEFAULT, once))
+                        .map(CacheEntry::value);
+        assertEquals(Optional.of(13L), merge.get());
+        assertThrows(StateFullException.class, merge::get);
+        nodes.run(
+                0,
+                () -> nodes.node(0).cache("ballast", Codec.utf8(), Codec.utf8()).invalidateAll());
+        nodes.pass(ofSeconds(10));
+        assertEquals(Optional.of(13L), merge.get());
+        assertEquals(Optional.of(13L), nodes.call(CLIENT, () -> cache(CLIENT).get("row")));
     }
 
     @Test
