@@ -70,6 +70,7 @@ final class StaleEntities {
                 if (!isCurrent) {
                     guard(session, lock);
                 }
+                StoredRows.endReads(session);
             }
         }
     }

@@ -101,19 +101,29 @@ final class StoredRows implements AutoCloseable {
 
     /** Whether the session may read an old row and then update it. Other databases refuse such an update. */
     static boolean mayReadOldSnapshot(EventSource session) {
-        return isMySql(session)
-                && session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
+        return isMySql(session) && lacksAutoCommit(session);
+    }
+
+    /** Ends a transaction that reads alone have begun, because it would fix the next one's isolation and snapshot. */
+    static void endReads(EventSource session) {
+        if (!session.isTransactionInProgress() && lacksAutoCommit(session)) {
+            session.doWork(Connection::commit);
+        }
+    }
+
+    private static boolean lacksAutoCommit(EventSource session) {
+        return session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
                 && !session.doReturningWork(Connection::getAutoCommit);
     }
 
     boolean exists(EntityEntry entry) {
-        return !select("0", entry.getEntityName() + " o", entry, "").isEmpty();
+        return !select("0", entry.getEntityName() + " o", entry.getId(), "").isEmpty();
     }
 
-    private List<Object[]> select(String columns, String from, EntityEntry entry, String order) {
+    private List<Object[]> select(String columns, String from, Object id, String order) {
         String query = "select " + columns + " from " + from + " where id(o) = :id " + order;
         return reader.createSelectionQuery(query, Object[].class)
-                .setParameter("id", entry.getId())
+                .setParameter("id", id)
                 .getResultList();
     }
 
@@ -142,7 +152,7 @@ final class StoredRows implements AutoCloseable {
                 from.append(" left join " + path + " a" + i);
             }
         }
-        List<Object[]> rows = select(columns.toString(), from.toString(), entry, "");
+        List<Object[]> rows = select(columns.toString(), from.toString(), entry.getId(), "");
         return rows.isEmpty()
                 || IntStream.range(0, written.size())
                         .anyMatch(i -> !isSame(written.get(i).type, rows.getFirst()[i + 1], written.get(i).loaded));
@@ -182,7 +192,7 @@ final class StoredRows implements AutoCloseable {
         List<Object[]> rows = new ArrayList<>(select(
                 (hasKeys ? "key(e)" : "0") + (element.isEntityType() ? ", id(e)" : ", value(e)"),
                 entity + " o join o" + type.getRole().substring(entity.length()) + " e",
-                owner,
+                owner.getId(),
                 isOrdered ? "order by index(e)" : ""));
         for (Object loaded : elements.stream().filter(Objects::nonNull).toList()) {
             int match = IntStream.range(0, isOrdered ? Math.min(1, rows.size()) : rows.size())
@@ -235,7 +245,7 @@ final class StoredRows implements AutoCloseable {
                                 parts.getSubtypes()[i],
                                 parts.getPropertyValue(stored, i),
                                 parts.getPropertyValue(loaded, i)));
-            case EntityType target when stored == null && mayBeHidden(target) -> true;
+            case EntityType target when stored == null && isHidden(target, idOf(target, loaded)) -> true;
             case EntityType _ -> Objects.deepEquals(idOf(type, stored), idOf(type, loaded));
             case BasicType<?> _ when stored == null || loaded == null -> stored == null && loaded == null;
             // A value that doesn't even equal its own copy can't be compared.
@@ -248,9 +258,11 @@ final class StoredRows implements AutoCloseable {
     }
 
     /** A query gives null for a reference to a row that a restriction or a soft deletion hides. */
-    private boolean mayBeHidden(EntityType target) {
+    private boolean isHidden(EntityType target, @Nullable Object id) {
         var type = target.getAssociatedEntityPersister(session.getFactory());
-        return type.hasWhereRestrictions() || type.getSoftDeleteMapping() != null;
+        return id != null
+                && (type.hasWhereRestrictions() || type.getSoftDeleteMapping() != null)
+                && select("0", type.getEntityName() + " o", id, "").isEmpty();
     }
 
     /** The later tests are for converted, serialized and JSON values, whose classes may lack {@code equals}. */

@@ -2,6 +2,7 @@ package io.sinkron.spring;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -58,6 +59,7 @@ import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.hibernate.Hibernate;
+import org.hibernate.Session;
 import org.hibernate.annotations.JdbcTypeCode;
 import org.hibernate.annotations.NotFound;
 import org.hibernate.annotations.NotFoundAction;
@@ -80,6 +82,7 @@ import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
 import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
@@ -350,6 +353,12 @@ class StaleEntitiesTest {
         @WithLock("'wallet/' + #p0")
         @Transactional
         public void run(long id, Runnable work) {
+            work.run();
+        }
+
+        @WithLock("'wallet/' + #p0")
+        @Transactional(isolation = Isolation.SERIALIZABLE)
+        public void runSerializably(long id, Runnable work) {
             work.run();
         }
 
@@ -655,6 +664,37 @@ class StaleEntitiesTest {
             locked.run(id, () -> invoice.get().cents++);
         });
         assertEquals(3, invoice.get().cents);
+    }
+
+    @Test
+    void aReferenceThatThePreviousHolderHasClearedIsNotTakenForAHiddenRow() {
+        Supplier<Invoice> invoice = () -> database.find(Invoice.class, id);
+        inTransaction(() -> {
+            Invoice created = new Invoice();
+            created.id = id;
+            created.customer = new Customer();
+            created.customer.id = id;
+            created.customer.gone = false;
+            List.of(created.customer, created).forEach(database::persist);
+        });
+        inRequest(() -> {
+            Invoice early = invoice.get();
+            previousHolder(_ -> invoice.get().customer = null);
+            locked.run(id, () -> early.cents++);
+        });
+        assertEquals(1, invoice.get().cents);
+        assertNull(invoice.get().customer);
+    }
+
+    /** PostgreSQL can't change the isolation level once a statement has begun a transaction. */
+    @Test
+    void theComparisonLeavesNoTransactionOpenOnAConnectionWithoutAutoCommit() {
+        inRequest(() -> {
+            Wallet early = wallet();
+            database.unwrap(Session.class).doWork(connection -> connection.setAutoCommit(false));
+            locked.runSerializably(id, () -> early.cents++);
+        });
+        assertCents(1);
     }
 
     /** Its row is inserted at once, but those of its collection only at the flush. */
