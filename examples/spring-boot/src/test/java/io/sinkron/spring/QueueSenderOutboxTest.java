@@ -10,6 +10,7 @@ import io.sinkron.Sinkron;
 import io.sinkron.outbox.Outbox;
 import io.sinkron.outbox.OutboxRelay;
 import io.sinkron.queue.Delivery;
+import io.sinkron.queue.Message;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueFullException;
 import io.sinkron.queue.QueueSettings;
@@ -21,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -33,6 +35,8 @@ import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionStatus;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 
 /** When the {@link QueueSender} writes to the outbox, and when it sends by itself. */
@@ -140,6 +144,47 @@ class QueueSenderOutboxTest {
         TransactionTemplate readOnly = transaction();
         readOnly.setReadOnly(true);
         readOnly.executeWithoutResult(status -> send("read-only"));
+        assertRelayed(false);
+    }
+
+    @Test
+    void aGroupKeepsItsOrderWhenALaterMessageIsSentWithoutAWritingTransaction() throws SQLException {
+        Outbox.createTables(database);
+        try (OutboxRelay earlier = Outbox.startRelay(client, database)) {
+            Apps.await("the relay is active", earlier::isActive);
+        }
+        start(database, "sinkron.outbox.relay-enabled=false");
+        Consumer<String> send = value ->
+                app.getBean(QueueSender.class).send("orders", Message.of(value).group("a"));
+        transaction().executeWithoutResult(_ -> {
+            send.accept("first");
+            TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                @Override
+                public void afterCommit() {
+                    send.accept("after the commit");
+                }
+            });
+        });
+        send.accept("outside");
+        TransactionTemplate readOnly = transaction();
+        readOnly.setReadOnly(true);
+        readOnly.executeWithoutResult(_ -> send.accept("read-only"));
+        readOnly.executeWithoutResult(status -> {
+            send.accept("undone");
+            status.setRollbackOnly();
+        });
+        app.getBean(QueueSender.class).send("orders", Message.of("other group").group("b"));
+        assertRelayed(false);
+
+        try (OutboxRelay _ = Outbox.startRelay(client, database)) {
+            for (String value : List.of("first", "after the commit", "outside", "read-only")) {
+                assertEquals(value, receive(1).getFirst().value());
+            }
+        }
+        JdbcTemplate sql = new JdbcTemplate(database);
+        assertEquals(4, sql.queryForObject("SELECT count(*) FROM sinkron_outbox", Integer.class));
+        sql.execute("DROP TABLE sinkron_outbox CASCADE");
+        send.accept("without the database");
         assertRelayed(false);
     }
 
