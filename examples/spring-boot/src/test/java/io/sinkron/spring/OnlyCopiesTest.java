@@ -144,6 +144,15 @@ class OnlyCopiesTest {
                     "old", Apps.inThread(() -> there.get(key, String.class)).join());
         });
         assertEquals("new", there.get(key, String.class));
+
+        assertThrows(
+                ArithmeticException.class,
+                () -> apps.inTransaction(() -> {
+                    here.evict(key);
+                    assertNull(here.putIfAbsent(key, "undone"));
+                    throw new ArithmeticException();
+                }));
+        assertEquals("new", there.get(key, String.class));
     }
 
     @Test

@@ -352,7 +352,11 @@ final class RandomRequest implements Runnable {
     }
 
     private void putIfAbsent(String key, long value) {
-        Change change = new Change(key, value, steps.note("keeps " + key + " = " + value + " if absent"), 0, true);
+        // After its transaction's own eviction, the put waits for the commit, unless a decorator holds that eviction.
+        boolean isImmediate = transaction == null
+                || transaction.changes.stream().noneMatch(own -> own.key().equals(key));
+        int began = steps.note("keeps " + key + " = " + value + " if absent");
+        Change change = new Change(key, value, began, 0, isImmediate);
         try {
             if (at.cache("kept").putIfAbsent(key, value) == null) {
                 run.kept().add(change.endedAt(steps.note("was the first"), false));
