@@ -51,7 +51,7 @@ class SpringCacheTest {
             assertEquals(List.of(3, 3, 2), List.of(load(shop, "tea"), load(shop, "tea"), load(shop, "coffee")));
 
             browser.click("#details button", "✕");
-            browser.click(".stored button", "Empty");
+            browser.click(".stored [data-key='/products'] button", "Empty");
             browser.click("dialog button", "Empty cache");
             browser.awaitText("#notices", "Emptied products");
             assertEquals(4, load(shop, "coffee"));
