@@ -56,9 +56,12 @@ class FindingPromisesTest {
 
     private void awaitExactly(int node, FindingCode... codes) {
         Set<String> expected = Stream.of(codes).map(FindingCode::code).collect(Collectors.toSet());
+        // The simulator now and then starts a member with a wrong clock, which is rightly reported.
+        boolean mayBeOff = three.machines().stream().anyMatch(SimulatedNode::hadWrongWallClock);
         await(
                 node,
                 found -> found.stream()
+                        .filter(finding -> !(mayBeOff && FindingCode.CLOCK_OFF.matches(finding)))
                         .map(Finding::code)
                         .collect(Collectors.toSet())
                         .equals(expected));
