@@ -1,8 +1,7 @@
 package shop;
 
-import io.micronaut.context.event.StartupEvent;
+import io.micronaut.context.ApplicationContext;
 import io.micronaut.runtime.Micronaut;
-import io.micronaut.runtime.event.annotation.EventListener;
 import io.sinkron.Codec;
 import io.sinkron.Sinkron;
 import jakarta.inject.Singleton;
@@ -23,11 +22,13 @@ public class Shop {
 
     public static void main(String[] args) {
         // Micronaut would otherwise probe for the cloud that it runs in.
-        Micronaut.build(args).deduceEnvironment(false).start();
+        ApplicationContext context =
+                Micronaut.build(args).deduceEnvironment(false).start();
+        // Micronaut adds its shutdown hook last, so a signal at the StartupEvent would end the JVM at once.
+        context.getBean(Shop.class).subscribe();
     }
 
-    @EventListener
-    void start(StartupEvent event) {
+    void subscribe() {
         node.queue("orders", Codec.utf8()).subscribe(order -> {
             Sigterm.awaitAndLinger();
             try (Connection connection = pool.getConnection();
