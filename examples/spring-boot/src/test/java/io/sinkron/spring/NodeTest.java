@@ -20,6 +20,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -149,6 +150,35 @@ class NodeTest {
             var settings = cluster.node("n1").queues().status("orders").stats().settings();
             assertEquals(10, settings.maxLength());
             assertEquals(3, settings.maxDeliveries());
+        }
+    }
+
+    @Tag("slow")
+    @Test
+    void startupWaitsForAnInstanceThatIsSlowWithTheSameQueue() {
+        try (TestCluster cluster = TestCluster.start(1)) {
+            var held = new CompletableFuture<Void>();
+            var released = new CompletableFuture<Void>();
+            var orders = cluster.node("n1").queue("orders", Codec.utf8());
+            var slow = Apps.inThread(() -> orders.reconfigure(settings -> {
+                held.complete(null);
+                released.join();
+                return settings.maxLength(10);
+            }));
+            held.join();
+            String property = "sinkron.queues.orders.max-deliveries=3";
+            Sinkron patient = cluster.addClient("patient");
+            var start = Apps.inThread(() -> Apps.start(patient, property));
+            try {
+                // This start gives up after two waits for the lock, so the other one has outlasted its first.
+                Apps.refused(List.of(cluster.addClient("hasty"), property, "sinkron.ready-timeout=6s"), "stayed busy");
+            } finally {
+                released.complete(null);
+            }
+            slow.join();
+            start.join().close();
+            assertEquals(10, orders.stats().settings().maxLength());
+            assertEquals(3, orders.stats().settings().maxDeliveries());
         }
     }
 
