@@ -137,7 +137,7 @@ final class TopicOwner {
         }
         for (CopyLane lane : List.copyOf(topic.lanes.values())) {
             boolean isIdle = lane.transfer == null && lane.arrived.size() <= page && lane.unbinds.isEmpty();
-            if (isIdle && !lane.isBackingOff && room-- > 0) {
+            if (isIdle && !lane.isBackingOff && room-- > 0 && state.transfers.reserve(topic, steps)) {
                 topic.lanes.putLast(lane.to, lane);
                 add.accept(new QueueOp.TakeCopies(lane.to, lane.obstacle.isEmpty() ? Limits.MAX_MESSAGES : SHORT_PAGE));
             }

@@ -10,6 +10,8 @@ import io.sinkron.NodeId;
 import io.sinkron.Refusal;
 import io.sinkron.cluster.Member;
 import io.sinkron.cluster.View;
+import io.sinkron.common.DeadLetters;
+import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.cluster.Ring;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueAnswer;
@@ -24,7 +26,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The limits of one broker that owns every queue. The tests give the store's answers. */
 class QueueBrokerLimitsTest {
@@ -44,7 +49,11 @@ class QueueBrokerLimitsTest {
     }
 
     private void start(QueueBrokerOptions options) {
-        broker = new QueueBroker(options, SELF, 1, new SplittableRandom(5), QueueTables::new);
+        start(options, QueueTables::new);
+    }
+
+    private void start(QueueBrokerOptions options, Supplier<QueueTables> replica) {
+        broker = new QueueBroker(options, SELF, 1, new SplittableRandom(5), replica);
         View view = new View(1, List.of(new Member(SELF, 1, 1)));
         broker.viewActive(view, Ring.of(view, 0), now);
         broker.lease(true, now);
@@ -82,6 +91,57 @@ class QueueBrokerLimitsTest {
 
     private static QueueRequest waiting() {
         return new QueueRequest.Dequeue(1, 2_000, 0, "");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theTransfersOfManyQueuesHoldOnlyAFewPagesAtATime(boolean areTopics) {
+        store.raiseLevel(FeatureLevel.HIGHEST);
+        start(options(999, 9, 9, 999, 999, 1_000), () -> store);
+        List<String> targets = new ArrayList<>();
+        for (int i = 0; i < 100; i++) {
+            String source = "q" + i;
+            call(source, enqueue(1_000));
+            answerStore();
+            if (areTopics) {
+                targets.addAll(List.of("a" + i, "b" + i));
+                assertEquals(Optional.empty(), store.bindings().change(source, "a" + i, true, 0));
+                assertEquals(Optional.empty(), store.bindings().change(source, "b" + i, true, 0));
+            } else {
+                targets.add(DeadLetters.queueOf(source));
+                call(source, new QueueRequest.Dequeue(1, 0, 0, ""));
+                answerStore();
+            }
+        }
+        List<Answer> received = List.copyOf(ended.values());
+        for (int i = 0; i < 100; i++) {
+            if (areTopics) {
+                call("q" + i, new QueueRequest.Operate(new QueueOp.Pause(false)));
+            } else {
+                var delivery = ((QueueAnswer.Received) received.get(2 * i + 1))
+                        .deliveries()
+                        .getFirst();
+                call("q" + i, new QueueRequest.Operate(new QueueOp.Nack(List.of(delivery.receipt()), 0, true, "")));
+            }
+        }
+
+        long taken = 0;
+        long arrived = 0;
+        while (!underWay.isEmpty()) {
+            QueueEffect.Store call = underWay.removeFirst();
+            List<QueueAnswer> answers = store.execute(call.queue(), call.epoch(), call.operations(), 1_000);
+            for (int i = 0; i < answers.size(); i++) {
+                boolean isLook = areTopics && call.operations().get(i) instanceof QueueOp.TakeMoves;
+                taken += !isLook && answers.get(i) instanceof QueueAnswer.Moves page
+                        ? page.moves().size()
+                        : 0;
+                arrived += answers.get(i) instanceof QueueAnswer.Enqueued ? 1 : 0;
+            }
+            assertTrue(taken - arrived <= 20, taken - arrived + " pages are in transit");
+            broker.stored(call.operation(), answers, now);
+            turn();
+        }
+        targets.forEach(to -> assertEquals(1, store.table(to).counted(1_000).ready(), to));
     }
 
     @Test
