@@ -72,6 +72,7 @@ public final class MutantRunner implements AutoCloseable {
                 Stream.of(
                                 "-ea",
                                 "-Xmx1500m",
+                                "--enable-native-access=ALL-UNNAMED",
                                 "-Xmn300m",
                                 "-XX:+UseSerialGC",
                                 "-XX:TieredStopAtLevel=1",

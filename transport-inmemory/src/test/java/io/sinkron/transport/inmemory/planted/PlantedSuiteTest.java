@@ -39,7 +39,8 @@ class PlantedSuiteTest {
 
     private static final int PARALLEL = Integer.getInteger("sinkron.planted.parallel", 2);
 
-    private static final List<String> FLAGS = List.of("-Xmx1500m", "-XX:+UseSerialGC");
+    private static final List<String> FLAGS =
+            List.of("-Xmx1500m", "-XX:+UseSerialGC", "--enable-native-access=ALL-UNNAMED");
     private static final PlantedBug NONE =
             new PlantedBug("none", "no bug", "", "io.sinkron.machine.raft.ElectionTest", List.of());
 
