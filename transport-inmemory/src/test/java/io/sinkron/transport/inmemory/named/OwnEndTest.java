@@ -92,6 +92,17 @@ class OwnEndTest {
     }
 
     @Test
+    void theOnlyCopyInTheUnnamedCacheDoesNotExpire() {
+        nodes.run(CLIENT, () -> {
+            CoherentCache<Bytes, Bytes> cache = nodes.node(CLIENT).cache();
+            Bytes key = Bytes.utf8("k");
+            cache.get(key, _ -> Bytes.utf8("loaded"));
+            cache.compute(key, (_, _) -> Bytes.utf8("updated"));
+            assertEquals(0, cache.getEntry(key).orElseThrow().expiresAtMillis());
+        });
+    }
+
+    @Test
     void aPutThroughAWriterDoesNotKeepTheEntrysOwnEnd() {
         nodes.run(CLIENT, () -> {
             CoherentCache<String, Long> cache = nodes.node(CLIENT)
