@@ -61,6 +61,11 @@ final class RelayLocation {
         });
     }
 
+    /** Returns whether every relay of this process has found its table. */
+    static boolean areAllKnown() {
+        return RUNNING.stream().allMatch(relay -> relay.read != null);
+    }
+
     /** Notes that the relay has tried to read its table, and where it has found it. A failure keeps the last location. */
     void tried(@Nullable Location found) {
         if (found != null) {

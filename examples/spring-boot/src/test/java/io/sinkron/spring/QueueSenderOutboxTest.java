@@ -16,12 +16,14 @@ import io.sinkron.queue.QueueFullException;
 import io.sinkron.queue.QueueSettings;
 import io.sinkron.spring.OutboxSenderTest.WithOutbox;
 import io.sinkron.transport.inmemory.TestCluster;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -32,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.transaction.PlatformTransactionManager;
 import org.springframework.transaction.support.DefaultTransactionStatus;
@@ -186,6 +189,28 @@ class QueueSenderOutboxTest {
         sql.execute("DROP TABLE sinkron_outbox CASCADE");
         send.accept("without the database");
         assertRelayed(false);
+    }
+
+    @Test
+    void aDatabaseThatWasAwayAtTheStartQualifiesOnceTheRelayHasReachedIt() throws SQLException {
+        Outbox.createTables(database);
+        AtomicBoolean isAway = new AtomicBoolean(true);
+        CompletableFuture<Void> refused = new CompletableFuture<>();
+        start(new DelegatingDataSource(database) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                if (isAway.get()) {
+                    refused.complete(null);
+                    throw new SQLException("away");
+                }
+                return super.getConnection();
+            }
+        });
+        refused.join();
+        isAway.set(false);
+        Apps.await("the relay is active", app.getBean(OutboxRelay.class)::isActive);
+        commit("first");
+        assertRelayed(true);
     }
 
     @Test
