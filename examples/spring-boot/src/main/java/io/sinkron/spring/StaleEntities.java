@@ -201,7 +201,7 @@ final class StaleEntities {
     }
 
     private static void checkCollection(AbstractCollectionEvent event) {
-        check(event.getAffectedOwnerOrNull(), (rows, entry) -> rows.hasChanged(entry, event.getCollection()));
+        check(event.getAffectedOwnerOrNull(), (rows, entry) -> rows.hasChanged(entry, event.getCollection(), true));
     }
 
     private static void check(@Nullable Object entity, BiPredicate<StoredRows, EntityEntry> hasChanged) {

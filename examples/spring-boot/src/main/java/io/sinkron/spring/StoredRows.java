@@ -8,6 +8,7 @@ import java.sql.Connection;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
+import java.time.LocalTime;
 import java.time.ZoneOffset;
 import java.time.temporal.ChronoField;
 import java.time.temporal.Temporal;
@@ -50,10 +51,11 @@ final class StoredRows implements AutoCloseable {
     private final EventSource session;
     private final StatelessSession reader;
 
+    /** @param isCompared false if an update doesn't write the attribute, or if the entity's version covers it */
     private record Attribute(
             String path,
             Type type,
-            boolean isUpdatable,
+            boolean isCompared,
             @Nullable Object loaded) {
         /** Splits an embeddable that may contain a collection, because a query can't select it as a whole. */
         Stream<Attribute> selectable() {
@@ -66,7 +68,7 @@ final class StoredRows implements AutoCloseable {
                     .mapToObj(i -> new Attribute(
                             path + "." + parts.getPropertyNames()[i],
                             parts.getSubtypes()[i],
-                            isUpdatable,
+                            isCompared,
                             parts.getPropertyValue(loaded, i)))
                     .flatMap(Attribute::selectable);
         }
@@ -134,7 +136,7 @@ final class StoredRows implements AutoCloseable {
             return false;
         }
         List<Attribute> written = attributesOf(entry)
-                .filter(each -> each.isUpdatable && !each.type.isCollectionType() && !each.type.isAnyType())
+                .filter(each -> each.isCompared && !each.type.isCollectionType() && !each.type.isAnyType())
                 .toList();
         StringBuilder columns = new StringBuilder("0");
         StringBuilder from = new StringBuilder(entry.getEntityName() + " o");
@@ -159,12 +161,16 @@ final class StoredRows implements AutoCloseable {
     }
 
     boolean haveCollectionsChanged(EntityEntry entry) {
-        return collectionsOf(entry).anyMatch(collection -> hasChanged(entry, collection));
+        return collectionsOf(entry).anyMatch(collection -> hasChanged(entry, collection, false));
     }
 
-    /** Whether a loaded collection that has a table of its own differs from that table. */
+    /**
+     * Whether a loaded collection that has a table or an index column of its own differs from the database.
+     *
+     * @param isFlushing whether the session may already have inserted the new children of a one-to-many collection
+     */
     @SuppressWarnings("removal") // Hibernate 7 has no other way to the Type of an element
-    boolean hasChanged(EntityEntry owner, @Nullable PersistentCollection<?> collection) {
+    boolean hasChanged(EntityEntry owner, @Nullable PersistentCollection<?> collection, boolean isFlushing) {
         if (collection == null || !collection.wasInitialized() || collection.getRole() == null) {
             return false;
         }
@@ -173,7 +179,9 @@ final class StoredRows implements AutoCloseable {
             return false; // It has no rows before its first flush.
         }
         CollectionPersister type = typeOf(collection, session);
-        if (type.isInverse() || type.isOneToMany() || type.isAffectedByEnabledFilters(session)) {
+        if (type.isInverse()
+                || (type.isOneToMany() && (isFlushing || !type.hasIndex()))
+                || type.isAffectedByEnabledFilters(session)) {
             return false;
         }
         Object snapshot = collection.getStoredSnapshot();
@@ -224,7 +232,10 @@ final class StoredRows implements AutoCloseable {
                 .mapToObj(i -> new Attribute(
                         type.getPropertyNames()[i],
                         type.getPropertyTypes()[i],
-                        type.getPropertyUpdateability()[i],
+                        type.getPropertyUpdateability()[i]
+                                && (!type.isVersioned()
+                                        || i == type.getVersionPropertyIndex()
+                                        || !type.getPropertyVersionability()[i]),
                         loaded[i]))
                 .filter(each -> each.loaded != LazyPropertyInitializer.UNFETCHED_PROPERTY)
                 .flatMap(Attribute::selectable);
@@ -300,6 +311,7 @@ final class StoredRows implements AutoCloseable {
         return switch (value) {
             case Date date -> Instant.ofEpochMilli(date.getTime());
             case LocalDateTime local -> local.toInstant(ZoneOffset.UTC);
+            case LocalTime time -> Instant.EPOCH.plusNanos(time.toNanoOfDay());
             case Temporal time when time.isSupported(ChronoField.INSTANT_SECONDS) -> Instant.from(time);
             case null, default -> null;
         };

@@ -44,6 +44,7 @@ import java.math.BigDecimal;
 import java.time.DayOfWeek;
 import java.time.Instant;
 import java.time.LocalDateTime;
+import java.time.LocalTime;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -63,6 +64,7 @@ import org.hibernate.Session;
 import org.hibernate.annotations.JdbcTypeCode;
 import org.hibernate.annotations.NotFound;
 import org.hibernate.annotations.NotFoundAction;
+import org.hibernate.annotations.OptimisticLock;
 import org.hibernate.annotations.SQLRestriction;
 import org.hibernate.resource.jdbc.spi.StatementInspector;
 import org.hibernate.type.SqlTypes;
@@ -109,6 +111,7 @@ class StaleEntitiesTest {
         long cents;
         String note;
         Instant changed;
+        LocalTime opens;
 
         @Column(precision = 10, scale = 2)
         BigDecimal fee;
@@ -194,6 +197,24 @@ class StaleEntitiesTest {
         Box box;
     }
 
+    @Entity(name = "playlist")
+    static class Playlist {
+        @Id
+        long id;
+
+        @OneToMany
+        @JoinColumn(name = "playlist")
+        @OrderColumn
+        List<Track> tracks = new ArrayList<>();
+    }
+
+    @Entity(name = "track")
+    static class Track {
+        @Id
+        @GeneratedValue
+        Long id;
+    }
+
     @Entity(name = "purchase")
     static class Purchase {
         @Id
@@ -203,6 +224,12 @@ class StaleEntitiesTest {
         long version;
 
         String status = "new";
+
+        @Column(precision = 10)
+        BigDecimal weight = new BigDecimal("2.4");
+
+        @OptimisticLock(excluded = true)
+        long views;
     }
 
     /** Has values that can't be compared with {@code equals}, nor in the form in which they are stored. */
@@ -391,6 +418,8 @@ class StaleEntitiesTest {
                         Seat.class,
                         Box.class,
                         Purchase.class,
+                        Playlist.class,
+                        Track.class,
                         Profile.class,
                         Customer.class,
                         Invoice.class,
@@ -710,6 +739,40 @@ class StaleEntitiesTest {
     }
 
     @Test
+    void aVersionedEntityThatItsRequestHasSavedIsOutdatedOnlyByAnotherChange() {
+        inRequest(() -> {
+            Purchase saved = new Purchase();
+            saved.id = id;
+            inTransaction(() -> database.persist(saved));
+            locked.run(id, () -> saved.status = "reserved");
+            previousHolder(_ -> database.find(Purchase.class, id).views++);
+            assertRefused(() -> locked.run(id, () -> saved.views += 10));
+        });
+        Purchase stored = database.find(Purchase.class, id);
+        assertEquals("reserved 1", stored.status + " " + stored.views);
+    }
+
+    @Test
+    void anOrderedListOfChildrenShowsThePreviousHoldersAddition() {
+        Playlist empty = new Playlist();
+        empty.id = id;
+        inTransaction(() -> database.persist(empty));
+        Runnable append = () -> {
+            Track track = new Track();
+            database.persist(track);
+            database.find(Playlist.class, id).tracks.add(track);
+        };
+        callers()
+                .forEach(caller -> caller.accept(() -> {
+                    Hibernate.initialize(database.find(Playlist.class, id).tracks);
+                    previousHolder(_ -> append.run());
+                    locked.run(id, append);
+                }));
+        inTransaction(
+                () -> assertEquals(4, database.find(Playlist.class, id).tracks.size()));
+    }
+
+    @Test
     void aLockDoesNotDefeatTheCallersOptimisticLocking() {
         Purchase first = new Purchase();
         first.id = id;
@@ -767,6 +830,7 @@ class StaleEntitiesTest {
                 early.cents++;
                 locked.run(id, () -> {
                     early.changed = Instant.ofEpochSecond(early.cents, 123_456_789);
+                    early.opens = LocalTime.ofSecondOfDay(early.cents).withNano(123_456_789);
                     early.fee = new BigDecimal(early.cents + ".005");
                     early.sponsor = database.getReference(Wallet.class, id + 1);
                     early.motto = new MottoConverter().convertToEntityAttribute("save");
