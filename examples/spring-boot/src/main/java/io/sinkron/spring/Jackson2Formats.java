@@ -6,8 +6,10 @@ import java.beans.PropertyDescriptor;
 import java.lang.reflect.AccessibleObject;
 import java.lang.reflect.Constructor;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -20,6 +22,7 @@ import org.springframework.beans.BeanUtils;
 import org.springframework.core.KotlinDetector;
 import org.springframework.core.ResolvableType;
 import org.springframework.util.ObjectUtils;
+import org.springframework.util.ReflectionUtils;
 import tools.jackson.core.JsonParser;
 import tools.jackson.databind.BeanDescription;
 import tools.jackson.databind.DeserializationConfig;
@@ -137,7 +140,9 @@ final class Jackson2Formats {
 
         private static boolean isReadOnly(Class<?> type, String name) {
             PropertyDescriptor property = BeanUtils.getPropertyDescriptor(type, name);
-            return property != null && property.getWriteMethod() == null;
+            return property != null
+                    ? property.getWriteMethod() == null
+                    : ReflectionUtils.findMethod(type, name) != null && ReflectionUtils.findField(type, name) == null;
         }
     }
 
@@ -214,7 +219,10 @@ final class Jackson2Formats {
         }
     }
 
-    /** Fills a getter's collection only if the object keeps it, so that the getter returns the same one again. */
+    /**
+     * Replaces the content of a getter's collection, which another property may already have filled. It leaves the
+     * collection alone if that is immutable, or if the object doesn't keep it.
+     */
     private static final class KeptCollection extends SettableBeanProperty.Delegating {
         KeptCollection(SettableBeanProperty setterless) {
             super(setterless);
@@ -228,17 +236,26 @@ final class Jackson2Formats {
         @Override
         public void deserializeAndSet(JsonParser parser, DeserializationContext context, Object bean) {
             if (isKeptBy(bean)) {
-                super.deserializeAndSet(parser, context, bean);
+                set(context, bean, deserialize(parser, context));
             } else {
                 parser.skipChildren();
             }
         }
 
-        /** Gets a value that was read before the constructor's arguments. */
         @Override
-        public void set(DeserializationContext context, Object bean, Object value) {
-            if (isKeptBy(bean)) {
-                super.set(context, bean, value);
+        @SuppressWarnings("unchecked") // both have the getter's type
+        public void set(DeserializationContext context, Object bean, @Nullable Object value) {
+            Object kept = isKeptBy(bean) ? getMember().getValue(bean) : null;
+            try {
+                if (kept instanceof Collection<?> elements && value instanceof Collection<?> read) {
+                    elements.clear();
+                    ((Collection<Object>) elements).addAll(read);
+                } else if (kept instanceof Map<?, ?> entries && value instanceof Map<?, ?> read) {
+                    entries.clear();
+                    ((Map<Object, Object>) entries).putAll(read);
+                }
+            } catch (UnsupportedOperationException _) {
+                // Jackson 2 couldn't fill it either.
             }
         }
 

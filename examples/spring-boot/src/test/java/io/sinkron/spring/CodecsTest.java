@@ -6,15 +6,18 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.sinkron.Codec;
+import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.time.Month;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -145,6 +148,62 @@ class CodecsTest {
         assertEquals(
                 List.of("1250 cents"),
                 codec.decode(codec.encode(new Price(13, 50))).getLines());
+    }
+
+    /** Has a second getter for its list, beside a list that is no property. */
+    public static class Aliased {
+        private final List<String> events = new ArrayList<>();
+        public List<String> items = new ArrayList<>(List.of("tea"));
+
+        public List<String> getLines() {
+            return events.isEmpty() ? items : events;
+        }
+    }
+
+    /** Its constructor derives an immutable set. */
+    public static class Derived {
+        public final List<String> items;
+        private final Set<String> index;
+
+        public Derived(List<String> items) {
+            this.items = items;
+            index = Set.copyOf(items);
+        }
+
+        public Set<String> getDistinct() {
+            return index;
+        }
+    }
+
+    /** Its accessor has neither a bean's name nor that of its field. */
+    public static class Fluent {
+        private long amount;
+
+        protected Fluent() {}
+
+        public Fluent(long cents, long fee) {
+            amount = cents + fee;
+        }
+
+        @JsonProperty
+        public long cents() {
+            return amount - 1;
+        }
+
+        @JsonProperty
+        public long fee() {
+            return 1;
+        }
+    }
+
+    @Test
+    void whatTheApplicationsMapperReadsBackIsReadBackByTheCodec() throws Exception {
+        Codecs codecs = new JacksonCodecs(new DefaultListableBeanFactory());
+        for (Object value : List.of(new Aliased(), new Derived(List.of("tea")), new Fluent(5, 1))) {
+            Codec<Object> codec = codecs.json((Type) value.getClass());
+            byte[] json = codec.encode(value);
+            assertArrayEquals(json, codec.encode(codec.decode(json)), value::toString);
+        }
     }
 
     public static class Email {
