@@ -181,6 +181,26 @@ class OnlyCopiesTest {
         }
     }
 
+    @Test
+    void evictIfPresentReportsAValueThatAnotherInstancePutsMeanwhile() {
+        Object store = ReflectionTestUtils.getField(here, "store");
+        Object real = here.getNativeCache();
+        ProxyFactory entries = new ProxyFactory(real);
+        entries.addAdvice((MethodBeforeAdvice) (method, _, _) -> {
+            if (method.getName().matches("(remove|compute).*")) {
+                Apps.inThread(() -> client().put(key, "new")).join();
+            }
+        });
+        here.put(key, "old");
+        ReflectionTestUtils.setField(store, "entries", entries.getProxy());
+        try {
+            assertTrue(here.evictIfPresent(key));
+        } finally {
+            ReflectionTestUtils.setField(store, "entries", real);
+        }
+        assertNull(there.get(key));
+    }
+
     /** A member reads a key and writes its mark in two steps. */
     @Test
     void theMarkOfALoadReplacesNoPut() {

@@ -5,11 +5,14 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.sinkron.Bytes;
 import io.sinkron.Sinkron;
 import io.sinkron.cache.CacheEntry;
+import io.sinkron.cache.PutOptions;
 import io.sinkron.spring.support.Origin;
 import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -80,12 +83,17 @@ final class KeptStore extends CacheStore {
 
     /** Evicts a key, and returns whether this call has removed a shared value, as opposed to a mark or a token. */
     CompletableFuture<Boolean> take(String key) {
-        return readAsync(key, false)
-                .thenCompose(found -> found.filter(entry -> isShared(entry.value()))
-                        .map(entry -> entries().removeIfVersionAsync(key, entry.version(), options))
-                        .orElse(completedFuture(false)))
+        finish(key);
+        values().forget(key);
+        AtomicBoolean wasShared = new AtomicBoolean();
+        BiFunction<String, @Nullable Bytes, @Nullable Bytes> removal = (_, old) -> {
+            wasShared.set(old != null && isShared(old));
+            return null;
+        };
+        return record(key, false, Origin.NOBODY)
+                .thenCompose(_ -> entries().computeAsync(key, removal, PutOptions.DEFAULT, options))
                 .whenComplete((_, failure) -> repeatIf(isOutage(failure), key))
-                .thenCompose(wasThere -> evict(key, Origin.NOBODY).thenApply(_ -> wasThere));
+                .thenApply(_ -> wasShared.get());
     }
 
     /** The node keeps the order of a key's writes, so a put that has called {@link #finish} follows this removal. */
