@@ -26,7 +26,7 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends one transaction's messages after its commit, on the committing thread. It retries even a refusal that is not
+ * Sends a transaction's messages after its commit, on the committing thread. It retries even a refusal that is not
  * retryable, because an operator can raise the queue's bound. Each queue gets its messages in order, and one that
  * refuses doesn't hold up the others. An interrupt doesn't end the wait.
  */
@@ -42,8 +42,6 @@ final class CommittedSends {
     private static final CallOptions ATTEMPT = CallOptions.DEFAULT.within(Duration.ofMillis(Limits.MAX_CALL_MILLIS));
 
     private final SendAdmission admission;
-    private final Duration patience;
-    private final BooleanSupplier mustGoOn;
     private final List<Send> sends = new ArrayList<>();
     private long progressNanos;
     private boolean isNodeClosed;
@@ -64,29 +62,30 @@ final class CommittedSends {
         }
     }
 
-    /**
-     * @param patience how long the sends may make no progress
-     * @param mustGoOn whether to keep sending even after that time
-     */
-    CommittedSends(SendAdmission admission, Duration patience, BooleanSupplier mustGoOn) {
+    CommittedSends(SendAdmission admission) {
         this.admission = admission;
-        this.patience = patience;
-        this.mustGoOn = mustGoOn;
     }
 
     void add(MessageQueue<Bytes> queue, Message<Bytes> message) {
         sends.add(new Send(queue, message));
     }
 
-    /** Sends the messages. If some remain, it logs an error and returns the exception for the caller. */
-    @Nullable
-    UnsentMessagesException run() {
+    /**
+     * Sends the messages, and keeps those that remain.
+     *
+     * @param patience how long the sends may make no progress
+     * @param mustGoOn whether to keep sending even after that time
+     */
+    void run(Duration patience, BooleanSupplier mustGoOn) {
+        BooleanSupplier hasGivenUp = () ->
+                isNodeClosed || (System.nanoTime() - progressNanos > patience.toNanos() && !mustGoOn.getAsBoolean());
         progressNanos = System.nanoTime();
         while (true) {
             Set<String> blocked = new HashSet<>();
             sends.removeIf(send -> {
-                boolean isDue = !send.isInvalid && !blocked.contains(send.content.queue()) && !hasGivenUp();
-                boolean isStored = isDue && trySend(send);
+                boolean isDue =
+                        !send.isInvalid && !blocked.contains(send.content.queue()) && !hasGivenUp.getAsBoolean();
+                boolean isStored = isDue && trySend(send, hasGivenUp);
                 if (isDue && !isStored && !send.isInvalid) {
                     blocked.add(send.content.queue());
                 }
@@ -97,20 +96,22 @@ final class CommittedSends {
             }
             SystemPlatform.shared().awaitUninterruptibly(new CompletableFuture<>(), PAUSE_NANOS);
         }
+    }
+
+    /** Drops the remaining messages. If there are any, it logs an error and returns the exception for the caller. */
+    @Nullable
+    UnsentMessagesException giveUp() {
         if (sends.isEmpty()) {
             return null;
         }
         var failure = new UnsentMessagesException(
                 sends.stream().map(send -> send.content).toList(), lastFailure);
+        sends.clear();
         LOG.error("{}", failure.getMessage());
         return failure;
     }
 
-    private boolean hasGivenUp() {
-        return isNodeClosed || (System.nanoTime() - progressNanos > patience.toNanos() && !mustGoOn.getAsBoolean());
-    }
-
-    private boolean trySend(Send send) {
+    private boolean trySend(Send send, BooleanSupplier hasGivenUp) {
         String queue = send.content.queue();
         try {
             CompletableFuture<?> call = send.attempt.get();
@@ -118,7 +119,7 @@ final class CommittedSends {
                     ? own.awaitUninterruptibly(PAUSE_NANOS)
                     : SystemPlatform.shared().awaitUninterruptibly(call, PAUSE_NANOS))) {
                 admission.stalled(queue);
-                if (hasGivenUp() && call.cancel(false)) {
+                if (hasGivenUp.getAsBoolean() && call.cancel(false)) {
                     return false;
                 }
             }

@@ -97,11 +97,6 @@ public final class CurrentLock {
         return innermost() != null;
     }
 
-    static boolean isInJob() {
-        CurrentLock current = innermost();
-        return current != null && current.handle instanceof JobLock;
-    }
-
     /** Whether a grant is no newer than the current lock, and so has only re-entered locks that were held before. */
     static boolean includes(LockHandle grant) {
         CurrentLock current = innermost();

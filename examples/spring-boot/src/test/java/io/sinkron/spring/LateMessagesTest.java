@@ -24,6 +24,7 @@ import io.sinkron.transport.inmemory.TestCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
@@ -208,21 +209,58 @@ class LateMessagesTest {
         usePatience(Duration.ofMillis(1));
         orders.configure(QueueSettings.defaults().maxLength(1));
         orders.send("first");
-        CompletableFuture<UnsentMessagesException> failure = new CompletableFuture<>();
-        Workers.work = () -> failure.complete(assertThrows(
-                UnsentMessagesException.class,
-                () -> inTransaction(() -> List.of("second", "third").forEach(value -> sender.send("orders", value)))));
+        Workers.work =
+                () -> inTransaction(() -> List.of("second", "third").forEach(value -> sender.send("orders", value)));
         try (var workers = Apps.start(client, Workers.class)) {
-            CompletableFuture<?> started =
-                    inThread(isListener ? () -> sender.send("tasks", "task") : workers.getBean(Workers.class)::job);
+            CompletableFuture<?> started = startWork(isListener, workers);
             awaitRetry();
             orders.configure(QueueSettings.defaults().maxLength(2));
             Apps.await("the second is stored", () -> orders.stats().ready() == 2);
-            assertFalse(failure.isDone());
+            assertEquals(List.of(), logs.with("ERROR", "has committed"));
+            assertTrue(isListener ? client.queue("tasks", Codec.utf8()).stats().inFlight() == 1 : !started.isDone());
             app.close();
-            assertEquals(List.of("orders third"), valuesOf(failure.join()));
+            Apps.await(
+                    "the loss is reported",
+                    () -> !logs.with("ERROR", "has committed").isEmpty());
+            if (!isListener) {
+                Throwable failure =
+                        assertThrows(CompletionException.class, started::join).getCause();
+                assertEquals(List.of("orders third"), valuesOf((UnsentMessagesException) failure));
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aListenerAndAJobWaitForRoomWithoutTheirTransactionAndKeepTheOrder(boolean isListener) {
+        usePatience(Duration.ofMillis(300));
+        orders.configure(QueueSettings.defaults().maxLength(1));
+        orders.send("first");
+        CompletableFuture<Void> committed = new CompletableFuture<>();
+        CompletableFuture<Void> hasRoom = new CompletableFuture<>();
+        Workers.work = () -> {
+            commit("second");
+            commit("third");
+            committed.complete(null);
+            hasRoom.join();
+            sender.send("orders", "fourth");
+        };
+        try (var workers = Apps.start(client, Workers.class)) {
+            CompletableFuture<?> started = startWork(isListener, workers);
+            try {
+                committed.orTimeout(20, TimeUnit.SECONDS).join();
+            } finally {
+                orders.configure(QueueSettings.defaults());
+                hasRoom.complete(null);
+            }
+            Apps.await("all are stored", () -> orders.stats().ready() == 4);
+            assertStored(List.of("first", "second", "third", "fourth"));
             started.join();
         }
+    }
+
+    private CompletableFuture<?> startWork(boolean isListener, ConfigurableApplicationContext workers) {
+        return inThread(isListener ? () -> sender.send("tasks", "task") : workers.getBean(Workers.class)::job);
     }
 
     @Test
@@ -258,11 +296,12 @@ class LateMessagesTest {
     void aMessageThatCanNeverBeStoredIsReportedAndNotRetried() {
         var admission =
                 new SendAdmission(client, app.getBean(SinkronProperties.class), app.getBean(VolatileQueues.class));
-        CommittedSends sends = new CommittedSends(admission, Apps.PATIENCE, () -> true);
+        CommittedSends sends = new CommittedSends(admission);
         MessageQueue<Bytes> queue = client.queue("orders", Codec.sharedBytes());
         sends.add(queue, Message.of(Bytes.wrap(new byte[9 << 20])));
         sends.add(queue, Message.of(Bytes.utf8("small")));
-        assertEquals(1, sends.run().unsent().size());
+        sends.run(Apps.PATIENCE, () -> true);
+        assertEquals(1, sends.giveUp().unsent().size());
         assertEquals(List.of(), logs.with("is retried"));
         assertStored(List.of("small"));
     }
