@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.sinkron.Codec;
+import io.sinkron.InnoDbServer;
 import io.sinkron.Postgres;
 import io.sinkron.ServiceKind;
 import io.sinkron.Sinkron;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.core.RowCallbackHandler;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
@@ -210,6 +212,21 @@ class QueueSenderOutboxTest {
         isAway.set(false);
         Apps.await("the relay is active", app.getBean(OutboxRelay.class)::isActive);
         commit("first");
+        assertRelayed(true);
+    }
+
+    @Tag("slow")
+    @Test
+    void aTransactionThatStreamsRowsFromMySqlSendsAfterItsCommit() throws Exception {
+        DataSource mysql = new DriverManagerDataSource(InnoDbServer.MYSQL.database());
+        start(mysql, CREATE);
+        JdbcTemplate streaming = new JdbcTemplate(mysql);
+        streaming.setFetchSize(Integer.MIN_VALUE);
+        transaction()
+                .executeWithoutResult(
+                        _ -> streaming.query("SELECT 'streamed'", (RowCallbackHandler) row -> send(row.getString(1))));
+        assertRelayed(false);
+        commit("plain");
         assertRelayed(true);
     }
 
