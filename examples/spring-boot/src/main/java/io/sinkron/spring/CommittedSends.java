@@ -70,6 +70,10 @@ final class CommittedSends {
         sends.add(new Send(queue, message));
     }
 
+    boolean isEmpty() {
+        return sends.isEmpty();
+    }
+
     /**
      * Sends the messages, and keeps those that remain.
      *

@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.locks.LockSupport;
@@ -232,29 +233,31 @@ class LateMessagesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void aListenerAndAJobWaitForRoomWithoutTheirTransactionAndKeepTheOrder(boolean isListener) {
+    void aListenerAndAJobWaitForRoomWithoutTheirTransactionAndKeepTheOrder(boolean isListener) throws Exception {
         usePatience(Duration.ofMillis(300));
         orders.configure(QueueSettings.defaults().maxLength(1));
         orders.send("first");
-        CompletableFuture<Void> committed = new CompletableFuture<>();
-        CompletableFuture<Void> hasRoom = new CompletableFuture<>();
+        Semaphore returned = new Semaphore(0);
         Workers.work = () -> {
             commit("second");
+            returned.release();
+            Apps.await("it is sent while the method runs", () -> orders.stats().ready() >= 2);
             commit("third");
-            committed.complete(null);
-            hasRoom.join();
-            sender.send("orders", "fourth");
+            commit("fourth");
+            returned.release();
+            sender.send("orders", "fifth");
         };
         try (var workers = Apps.start(client, Workers.class)) {
             CompletableFuture<?> started = startWork(isListener, workers);
             try {
-                committed.orTimeout(20, TimeUnit.SECONDS).join();
+                assertTrue(returned.tryAcquire(20, TimeUnit.SECONDS));
+                orders.configure(QueueSettings.defaults().maxLength(2));
+                assertTrue(returned.tryAcquire(20, TimeUnit.SECONDS));
             } finally {
                 orders.configure(QueueSettings.defaults());
-                hasRoom.complete(null);
             }
-            Apps.await("all are stored", () -> orders.stats().ready() == 4);
-            assertStored(List.of("first", "second", "third", "fourth"));
+            Apps.await("all are stored", () -> orders.stats().ready() == 5);
+            assertStored(List.of("first", "second", "third", "fourth", "fifth"));
             started.join();
         }
     }
