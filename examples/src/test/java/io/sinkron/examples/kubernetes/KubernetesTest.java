@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.dataformat.yaml.YAMLMapper;
 
@@ -150,12 +150,14 @@ class KubernetesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"sinkron.yaml, insecure.yaml", "secure.yaml, secure.yaml"})
-    void thePreviousReleaseIsUpgradedAndRolledBack(String previous, String manifest) throws Exception {
+    @ValueSource(strings = {"insecure.yaml", "secure.yaml"})
+    void thePreviousReleaseIsUpgradedAndRolledBack(String manifest) throws Exception {
         if (manifest.equals("secure.yaml")) {
-            members.run(String.join("\n", recipe("Install").subList(0, 2)));
+            members.run(recipe("Install").get(0));
+            members.run("sed -E -i.named 's/ name=[^ ]+//' secrets/tokens"); // 2.0.0 refuses a token's name
+            members.run(recipe("Install").get(1));
         }
-        String applyPrevious = "kubectl apply -f previous/" + previous + "; " + ROLLOUT;
+        String applyPrevious = "kubectl apply -f previous/" + manifest + "; " + ROLLOUT;
         String check = "kubectl exec sinkron-1 -- sinkron cluster check --url sinkron-0.sinkron:8081";
         members.run(applyPrevious);
         members.await(check);
@@ -175,7 +177,7 @@ class KubernetesTest {
 
     @Test
     void thePreviousChartIsUpgradedInPlace() throws Exception {
-        members.run("helm install sinkron previous/chart --wait");
+        members.run("helm install sinkron previous/chart --wait --set insecure=true");
         startApplication(members, "sinkron-client", "sinkron");
         String objects = "kubectl get statefulset,service,pvc,pdb -o custom-columns=:.metadata.name,:.metadata.uid,"
                 + ":.spec.selector,:.spec.volumeName,:.spec.template.spec.volumes";
@@ -184,8 +186,8 @@ class KubernetesTest {
         String resources = ofTheMembers("resources");
         long budget = stateBudget();
 
-        members.assertFails(UPGRADE, "--set insecure=true");
-        members.run(UPGRADE + "--set insecure=true; " + ROLLOUT);
+        members.assertFails(UPGRADE + "--set insecure=false", "--set insecure=true");
+        members.run(UPGRADE + "; " + ROLLOUT);
         assertNotEquals(image, ofTheMembers("image"));
         assertEquals(resources, ofTheMembers("resources"));
         assertEquals(budget, stateBudget());
