@@ -44,7 +44,7 @@ public abstract class InfinispanWrites implements Contender {
 
     /** Returns Infinispan's default TCP stack, with discovery inside this process instead of by multicast. */
     private static String stack() throws IOException {
-        try (InputStream in = InfinispanWrites.class.getResourceAsStream("/default-configs/default-jgroups-tcp.xml")) {
+        try (InputStream in = InfinispanWrites.class.getResourceAsStream("/org/infinispan/configuration/default-jgroups-tcp.xml")) {
             return new String(in.readAllBytes(), StandardCharsets.UTF_8).replaceAll("<MPING[^>]*>", "<LOCAL_PING/>");
         }
     }
