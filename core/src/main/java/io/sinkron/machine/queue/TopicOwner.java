@@ -58,6 +58,7 @@ final class TopicOwner {
 
     private final QueueBrokerOptions options;
     private final OwnerState state;
+    private final TransferBudget transfers;
     private final Nonces nonces;
     private final Supplier<QueueTables> replica;
     private final Consumer<OwnedQueue> changed;
@@ -69,11 +70,13 @@ final class TopicOwner {
     TopicOwner(
             QueueBrokerOptions options,
             OwnerState state,
+            TransferBudget transfers,
             Nonces nonces,
             Supplier<QueueTables> replica,
             Consumer<OwnedQueue> changed) {
         this.options = options;
         this.state = state;
+        this.transfers = transfers;
         this.nonces = nonces;
         this.replica = replica;
         this.changed = changed;
@@ -137,7 +140,7 @@ final class TopicOwner {
         }
         for (CopyLane lane : List.copyOf(topic.lanes.values())) {
             boolean isIdle = lane.transfer == null && lane.arrived.size() <= page && lane.unbinds.isEmpty();
-            if (isIdle && !lane.isBackingOff && room-- > 0 && state.transfers.reserve(topic, steps)) {
+            if (isIdle && !lane.isBackingOff && room-- > 0 && transfers.reserve(topic, steps)) {
                 topic.lanes.putLast(lane.to, lane);
                 add.accept(new QueueOp.TakeCopies(lane.to, lane.obstacle.isEmpty() ? Limits.MAX_MESSAGES : SHORT_PAGE));
             }
