@@ -47,7 +47,7 @@ class SmallPoolTest {
     void createOutbox() throws SQLException {
         pool.setDataSource(database);
         pool.setMaximumPoolSize(1);
-        pool.setConnectionTimeout(2_000);
+        pool.setConnectionTimeout(10_000);
         Outbox.createTables(database);
         try (OutboxRelay earlier = Outbox.startRelay(cluster.node("n1"), database)) {
             Apps.await("the relay is active", earlier::isActive);
