@@ -3,6 +3,7 @@ package io.sinkron.outbox;
 import static io.sinkron.outbox.TestDatabase.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.Codec;
@@ -13,6 +14,8 @@ import io.sinkron.logging.LogWriter;
 import io.sinkron.queue.Message;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -299,6 +302,16 @@ class H2OutboxTest extends OutboxContract {
             }
         }
         assertTrue(moments.get() / 2 <= (System.nanoTime() - began) / 200_000_000 + 15, moments::toString);
+    }
+
+    @Test
+    void aGeneralErrorOfTheDriverDoesNotTurnTheOutboxOff() throws Exception {
+        DataSource failing = database.watched(() -> {
+            throw new SQLException("General error", "S1000");
+        });
+        try (Connection transaction = failing.getConnection()) {
+            assertThrows(SQLException.class, () -> new ManagedOutbox(failing).isRelayed(transaction));
+        }
     }
 
     @Test
