@@ -18,17 +18,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a transaction's messages after its commit, on the committing thread. It retries even a refusal that is not
+ * Sends a transaction's messages after its commit. It retries even a refusal that is not
  * retryable, because an operator can raise the queue's bound. Each queue gets its messages in order, and one that
- * refuses doesn't hold up the others. An interrupt doesn't end the wait.
+ * refuses doesn't hold up the others. An interrupt doesn't end the wait. One thread may add messages while another
+ * sends.
  */
 @NullMarked
 final class CommittedSends {
@@ -42,9 +45,10 @@ final class CommittedSends {
     private static final CallOptions ATTEMPT = CallOptions.DEFAULT.within(Duration.ofMillis(Limits.MAX_CALL_MILLIS));
 
     private final SendAdmission admission;
-    private final List<Send> sends = new ArrayList<>();
+    private final Queue<Send> sends = new ConcurrentLinkedQueue<>();
     private long progressNanos;
     private boolean isNodeClosed;
+    private boolean hasStopped;
     private boolean hasWarned;
     private @Nullable Throwable lastFailure;
 
@@ -70,6 +74,16 @@ final class CommittedSends {
         sends.add(new Send(queue, message));
     }
 
+    CommittedSends addAll(CommittedSends later) {
+        sends.addAll(later.sends);
+        return this;
+    }
+
+    boolean hasMessageFor(String queue) {
+        return sends.stream()
+                .anyMatch(send -> !send.isInvalid && send.content.queue().equals(queue));
+    }
+
     boolean isEmpty() {
         return sends.isEmpty();
     }
@@ -81,8 +95,12 @@ final class CommittedSends {
      * @param mustGoOn whether to keep sending even after that time
      */
     void run(Duration patience, BooleanSupplier mustGoOn) {
-        BooleanSupplier hasGivenUp = () ->
-                isNodeClosed || (System.nanoTime() - progressNanos > patience.toNanos() && !mustGoOn.getAsBoolean());
+        BooleanSupplier hasGivenUp = () -> {
+            hasStopped |= isNodeClosed
+                    || (System.nanoTime() - progressNanos > patience.toNanos() && !mustGoOn.getAsBoolean());
+            return hasStopped;
+        };
+        hasStopped = false;
         progressNanos = System.nanoTime();
         while (true) {
             Set<String> blocked = new HashSet<>();
@@ -102,15 +120,18 @@ final class CommittedSends {
         }
     }
 
-    /** Drops the remaining messages. If there are any, it logs an error and returns the exception for the caller. */
+    /**
+     * Drops the messages that the last {@link #run} couldn't send. If there are any, it logs an error and returns the
+     * exception for the caller.
+     */
     @Nullable
     UnsentMessagesException giveUp() {
-        if (sends.isEmpty()) {
+        List<Unsent> unsent = new ArrayList<>();
+        sends.removeIf(send -> (hasStopped || send.isInvalid) && unsent.add(send.content));
+        if (unsent.isEmpty()) {
             return null;
         }
-        var failure = new UnsentMessagesException(
-                sends.stream().map(send -> send.content).toList(), lastFailure);
-        sends.clear();
+        var failure = new UnsentMessagesException(unsent, lastFailure);
         LOG.error("{}", failure.getMessage());
         return failure;
     }

@@ -1,11 +1,12 @@
 package io.sinkron.spring;
 
+import io.micrometer.observation.Observation;
 import io.sinkron.runtime.SystemPlatform;
 import io.sinkron.spring.support.Futures;
 import java.lang.ScopedValue.CallableOp;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
@@ -15,24 +16,26 @@ import org.jspecify.annotations.Nullable;
  * the locks that the consumers of a full queue may need. Only the run's thread uses an instance.
  */
 @NullMarked
-final class WorkerSends {
+final class WorkerSends implements AutoCloseable {
     private static final ScopedValue<WorkerSends> CURRENT = ScopedValue.newInstance();
 
     private final Thread thread = Thread.currentThread();
+    private final Observation observation;
+    private @Nullable CommittedSends late;
     private CompletableFuture<Boolean> sent = CompletableFuture.completedFuture(true);
 
-    private WorkerSends() {}
+    private WorkerSends(Observation observation) {
+        this.observation = observation;
+    }
 
     /** Runs the method of a listener or job, and then waits until its committed messages are sent. */
-    static <T extends @Nullable Object, X extends Throwable> T run(CallableOp<T, X> method) throws X {
+    static <T extends @Nullable Object, X extends Throwable> T run(Observation observation, CallableOp<T, X> method)
+            throws X {
         if (current().isPresent()) {
             return method.call();
         }
-        WorkerSends sends = new WorkerSends();
-        try {
+        try (WorkerSends sends = new WorkerSends(observation)) {
             return ScopedValue.where(CURRENT, sends).call(method);
-        } finally {
-            sends.await();
         }
     }
 
@@ -46,22 +49,28 @@ final class WorkerSends {
         return sent.isDone();
     }
 
-    /**
-     * Runs sends on another thread, after the earlier ones. If those are still running, it waits up to this long, which
-     * slows down a run that commits faster than its messages leave.
-     */
-    void continueWith(Runnable sends, Duration longestWait) {
-        boolean isBehind = !isIdle();
-        sent = sent.whenCompleteAsync((_, _) -> sends.run(), task -> SystemPlatform.runLater(Duration.ZERO, task));
-        if (isBehind) {
-            SystemPlatform.shared().awaitUninterruptibly(sent, longestWait.toNanos());
-        }
+    boolean hasMessageFor(String queue) {
+        return late != null && late.hasMessageFor(queue);
     }
 
-    /** Waits for all sends, and throws {@link UnsentMessagesException} if one of them has given up. */
-    void await() {
-        CompletableFuture<Boolean> earlier = sent;
-        sent = CompletableFuture.completedFuture(true);
-        Futures.join(earlier);
+    /**
+     * Adds messages after the earlier ones, and sends them on a new thread, in the run's trace. That thread calls the
+     * application's observation handlers, so it must not be one that the library shares.
+     *
+     * @return a future that completes when these messages are sent or given up
+     */
+    CompletableFuture<Boolean> continueWith(CommittedSends more, Consumer<CommittedSends> sender) {
+        CommittedSends all = late == null ? more : late.addAll(more);
+        late = all;
+        sent = sent.whenCompleteAsync(
+                (_, _) -> observation.scoped(() -> sender.accept(all)),
+                task -> SystemPlatform.shared().start(new Thread(task, "sinkron-late-messages")));
+        return sent;
+    }
+
+    /** Waits for all sends, and throws {@link UnsentMessagesException} if they were given up. */
+    @Override
+    public void close() {
+        Futures.join(sent);
     }
 }

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.micrometer.observation.ObservationRegistry;
+import io.micrometer.observation.ObservationView;
 import io.sinkron.BadRequestException;
 import io.sinkron.Bytes;
 import io.sinkron.Codec;
@@ -25,6 +27,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -259,6 +263,99 @@ class LateMessagesTest {
             Apps.await("all are stored", () -> orders.stats().ready() == 5);
             assertStored(List.of("first", "second", "third", "fourth", "fifth"));
             started.join();
+        }
+    }
+
+    /** Runs a job whose first transaction leaves a message for the full queue. */
+    private CompletableFuture<?> startLateJob(
+            ConfigurableApplicationContext workers, Duration patience, Runnable rest) {
+        usePatience(patience);
+        fillQueue();
+        Workers.work = () -> {
+            commit("second");
+            rest.run();
+        };
+        return startWork(false, workers);
+    }
+
+    @Test
+    void aLateMessageHoldsUpOnlyItsOwnQueueAndADirectSendToItEndsByItsDeadline() throws Exception {
+        CompletableFuture<Throwable> refusal = new CompletableFuture<>();
+        try (var workers = Apps.start(client, Workers.class)) {
+            CompletableFuture<?> job = startLateJob(workers, Duration.ofSeconds(1), () -> {
+                inTransaction(() -> sender.send("mails", "committed"));
+                sender.send("mails", "direct");
+                refusal.complete(assertThrows(UnavailableException.class, () -> sender.send("orders", "refused")));
+            });
+            try {
+                assertTrue(refusal.get(20, TimeUnit.SECONDS).getMessage().contains("'orders'"));
+                assertEquals(
+                        List.of("committed", "direct"),
+                        client.queue("mails", Codec.utf8()).receive(10, Duration.ZERO).stream()
+                                .map(Delivery::value)
+                                .toList());
+            } finally {
+                orders.configure(QueueSettings.defaults());
+            }
+            job.join();
+            assertStored(List.of("first", "second"));
+        }
+    }
+
+    @Test
+    void theShutdownWaitsForAllLateTransactionsOfAJob() throws Exception {
+        CountDownLatch committed = new CountDownLatch(1);
+        try (var workers = Apps.start(client, Workers.class)) {
+            CompletableFuture<?> job = startLateJob(workers, Duration.ofSeconds(4), () -> {
+                commit("third");
+                committed.countDown();
+            });
+            committed.await();
+            CompletableFuture<?> stopped = inThread(((TransactionalSender) sender)::destroy);
+            try {
+                assertThrows(TimeoutException.class, () -> stopped.get(500, TimeUnit.MILLISECONDS));
+                orders.configure(QueueSettings.defaults().maxLength(2));
+                Apps.await("the second is stored", () -> orders.stats().ready() == 2);
+                assertThrows(TimeoutException.class, () -> stopped.get(1, TimeUnit.SECONDS));
+            } finally {
+                orders.configure(QueueSettings.defaults());
+            }
+            stopped.join();
+            assertStored(List.of("first", "second", "third"));
+            job.join();
+        }
+    }
+
+    @Test
+    void aLateMessageStaysInItsJobsTraceAndOffTheSharedThreads() {
+        List<String> sends = new CopyOnWriteArrayList<>();
+        ObservationRegistry registry = ObservationRegistry.create();
+        registry.observationConfig().observationHandler(context -> {
+            if (context.getName().equals("sinkron.queue.send")) {
+                ObservationView parent = context.getParentObservation();
+                sends.add(Thread.currentThread().getName() + " in "
+                        + (parent == null ? "no trace" : parent.getContextView().getName()));
+            }
+            return true;
+        });
+        try (var workers = Apps.start(client, Workers.class, registry)) {
+            startLateJob(workers, Duration.ofSeconds(1), () -> orders.configure(QueueSettings.defaults()))
+                    .join();
+        }
+        assertEquals("sinkron-late-messages in sinkron.job", sends.getLast());
+    }
+
+    @Test
+    void aJobsOwnFailureIsNotHiddenByItsUnsentMessages() {
+        try (var workers = Apps.start(client, Workers.class)) {
+            CompletableFuture<?> job = startLateJob(workers, Duration.ofSeconds(1), () -> {
+                app.close();
+                throw new ArithmeticException();
+            });
+            Throwable failure =
+                    assertThrows(CompletionException.class, job::join).getCause();
+            assertInstanceOf(ArithmeticException.class, failure);
+            assertEquals(List.of("orders second"), valuesOf((UnsentMessagesException) failure.getSuppressed()[0]));
         }
     }
 
