@@ -7,6 +7,7 @@ import io.sinkron.wal.FileRetry;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -57,7 +58,11 @@ public final class LoopbackCluster implements AutoCloseable {
             held.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
         }
         for (ServerSocket socket : held) {
-            socket.close();
+            // A connection in TIME_WAIT keeps Linux from offering the port to a system that starts at the same time.
+            try (socket;
+                    var _ = new Socket(socket.getInetAddress(), socket.getLocalPort())) {
+                socket.accept().close();
+            }
         }
         return held.stream().map(ServerSocket::getLocalPort).toList();
     }
