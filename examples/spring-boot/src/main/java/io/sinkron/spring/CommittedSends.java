@@ -28,10 +28,9 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends a transaction's messages after its commit. It retries even a refusal that is not
- * retryable, because an operator can raise the queue's bound. Each queue gets its messages in order, and one that
- * refuses doesn't hold up the others. An interrupt doesn't end the wait. One thread may add messages while another
- * sends.
+ * Sends a transaction's messages after its commit. It retries even a refusal that is not retryable, because an operator
+ * can raise the queue's bound. Each queue gets its messages in order, and one that refuses doesn't hold up the others.
+ * An interrupt doesn't end the wait. One thread may add messages while another sends.
  */
 @NullMarked
 final class CommittedSends {
