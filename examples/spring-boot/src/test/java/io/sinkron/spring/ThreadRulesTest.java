@@ -17,6 +17,7 @@ class ThreadRulesTest {
                 "ArtifactVersions calls LoggerFactory.getLogger",
                 "JobSubscription calls Thread.<init>",
                 "QueueListeners calls Thread.<init>",
-                "UnfinishedTicks calls Thread.<init>");
+                "UnfinishedTicks calls Thread.<init>",
+                "WorkerSends calls Thread.<init>");
     }
 }
