@@ -1,5 +1,7 @@
 package io.sinkron.spring;
 
+import java.util.function.Supplier;
+import java.lang.reflect.Field;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
 import java.beans.PropertyDescriptor;
@@ -196,8 +198,9 @@ final class Jackson2Formats {
                 if (property instanceof SetterlessProperty
                         && !usesAllGetters
                         && property.getMetadata().getMergeInfo() == null) {
-                    if (hasFieldFor((AnnotatedMethod) property.getMember(), bean.get())) {
-                        builder.addOrReplaceProperty(new KeptCollection(property), true);
+                    List<Field> fields = fieldsFor((AnnotatedMethod) property.getMember(), bean.get());
+                    if (!fields.isEmpty()) {
+                        builder.addOrReplaceProperty(new KeptCollection(property, fields), true);
                     } else {
                         builder.removeProperty(property.getFullName());
                         builder.addIgnorable(property.getName());
@@ -207,45 +210,61 @@ final class Jackson2Formats {
             return builder;
         }
 
-        /** Returns whether a field that belongs to no property could hold the getter's collection. */
-        private static boolean hasFieldFor(AnnotatedMethod getter, BeanDescription bean) {
+        /** Returns the fields that belong to no property, and could hold the getter's collection. */
+        private static List<Field> fieldsFor(AnnotatedMethod getter, BeanDescription bean) {
             List<@Nullable AnnotatedField> taken = bean.findProperties().stream()
                     .map(BeanPropertyDefinition::getField)
                     .toList();
             ResolvableType result = ResolvableType.forMethodReturnType(getter.getAnnotated());
             return StreamSupport.stream(bean.getClassInfo().fields().spliterator(), false)
                     .filter(field -> !taken.contains(field) && !field.isTransient())
-                    .anyMatch(field -> result.isAssignableFrom(ResolvableType.forField(field.getAnnotated())));
+                    .map(AnnotatedField::getAnnotated)
+                    .filter(field -> result.isAssignableFrom(ResolvableType.forField(field)))
+                    .toList();
         }
     }
 
     /**
      * Replaces the content of a getter's collection, which another property may already have filled. It leaves the
-     * collection alone if that is immutable, or if the object doesn't keep it.
+     * collection alone if that is immutable, or if the object doesn't keep it. It then also resets the fields that the
+     * getter has initialized, because it has computed them from a half-read object.
      */
     private static final class KeptCollection extends SettableBeanProperty.Delegating {
-        KeptCollection(SettableBeanProperty setterless) {
+        private final List<Field> fields;
+
+        KeptCollection(SettableBeanProperty setterless, List<Field> fields) {
             super(setterless);
+            this.fields = fields.stream().filter(Field::trySetAccessible).toList();
         }
 
         @Override
         protected SettableBeanProperty withDelegate(SettableBeanProperty other) {
-            return new KeptCollection(other);
+            return new KeptCollection(other, fields);
         }
 
         @Override
         public void deserializeAndSet(JsonParser parser, DeserializationContext context, Object bean) {
-            if (isKeptBy(bean)) {
-                set(context, bean, deserialize(parser, context));
-            } else {
-                parser.skipChildren();
-            }
+            fill(bean, () -> deserialize(parser, context));
+            parser.skipChildren();
         }
 
         @Override
-        @SuppressWarnings("unchecked") // both have the getter's type
         public void set(DeserializationContext context, Object bean, @Nullable Object value) {
-            Object kept = isKeptBy(bean) ? getMember().getValue(bean) : null;
+            fill(bean, () -> value);
+        }
+
+        private void fill(Object bean, Supplier<@Nullable Object> value) {
+            List<Field> unset = fields.stream()
+                    .filter(field -> ReflectionUtils.getField(field, bean) == null)
+                    .toList();
+            Object kept = keptBy(bean);
+            if (kept == null || !replace(kept, value.get())) {
+                unset.forEach(field -> ReflectionUtils.setField(field, bean, null));
+            }
+        }
+
+        @SuppressWarnings("unchecked") // both have the getter's type
+        private static boolean replace(Object kept, @Nullable Object value) {
             try {
                 if (kept instanceof Collection<?> elements && value instanceof Collection<?> read) {
                     elements.clear();
@@ -254,15 +273,20 @@ final class Jackson2Formats {
                     entries.clear();
                     ((Map<Object, Object>) entries).putAll(read);
                 }
+                return true;
             } catch (UnsupportedOperationException _) {
-                // Jackson 2 couldn't fill it either.
+                return false; // Jackson 2 couldn't fill it either.
             }
         }
 
         @SuppressWarnings("ReferenceEquality") // asks for the same instance
-        private boolean isKeptBy(Object bean) {
-            Object collection = getMember().getValue(bean);
-            return collection != null && collection == getMember().getValue(bean);
+        private @Nullable Object keptBy(Object bean) {
+            try {
+                Object collection = getMember().getValue(bean);
+                return collection == getMember().getValue(bean) ? collection : null;
+            } catch (IllegalArgumentException _) {
+                return null; // The getter needs a property that comes later.
+            }
         }
     }
 }

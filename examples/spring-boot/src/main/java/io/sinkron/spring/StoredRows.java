@@ -210,12 +210,19 @@ final class StoredRows implements AutoCloseable {
                             : isSame(element, rows.get(i)[1], loaded))
                     .findFirst()
                     .orElse(-1);
-            if (match < 0) {
+            if (match >= 0) {
+                rows.remove(match);
+            } else if (!(isFlushing && isHiddenElement(element, loaded))) {
                 return true;
             }
-            rows.remove(match);
         }
         return !rows.isEmpty();
+    }
+
+    /** A flush updates entities before collections, and such an update can hide an element. */
+    private boolean isHiddenElement(Type element, Object loaded) {
+        Object entity = loaded instanceof Map.Entry<?, ?> pair ? pair.getValue() : loaded;
+        return element instanceof EntityType target && isHidden(target, idOf(target, entity));
     }
 
     static Stream<PersistentCollection<?>> collectionsOf(EntityEntry entry) {

@@ -16,12 +16,18 @@ import org.jspecify.annotations.Nullable;
  *
  * If the cluster was unreachable, it may have stored the first unsent message of each queue. A deduplication id makes
  * it safe to send that message again. A transaction that writes to the outbox never throws this exception.
+ *
+ * <p>A listener or a job gets it from a transaction on another thread, as in a {@code Mono}. Let it fail the method,
+ * also as a cause: the starter then sends the messages, before the listener or job is retried.
  */
 @NullMarked
 public final class UnsentMessagesException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
     private final transient @Nullable List<Unsent> unsent;
+
+    /** Sends the messages again, as part of the listener or job on the calling thread. */
+    transient @Nullable Runnable resend;
 
     /**
      * A message that the cluster has not confirmed.

@@ -1,5 +1,8 @@
 package io.sinkron.spring;
 
+import java.util.stream.Stream;
+import java.util.Set;
+import java.util.HashSet;
 import io.micrometer.observation.Observation;
 import io.sinkron.runtime.SystemPlatform;
 import io.sinkron.spring.support.Futures;
@@ -35,7 +38,25 @@ final class WorkerSends implements AutoCloseable {
             return method.call();
         }
         try (WorkerSends sends = new WorkerSends(observation)) {
-            return ScopedValue.where(CURRENT, sends).call(method);
+            return ScopedValue.where(CURRENT, sends).<T, X>call(() -> {
+                try {
+                    return method.call();
+                } catch (Throwable failed) {
+                    resend(failed, new HashSet<>());
+                    throw failed;
+                }
+            });
+        }
+    }
+
+    /** Takes over the messages that the method's other threads have given up, since they can't see this run. */
+    private static void resend(@Nullable Throwable failure, Set<Throwable> seen) {
+        if (failure != null && seen.add(failure)) {
+            if (failure instanceof UnsentMessagesException unsent && unsent.resend != null) {
+                unsent.resend.run();
+            }
+            resend(failure.getCause(), seen);
+            Stream.of(failure.getSuppressed()).forEach(other -> resend(other, seen));
         }
     }
 

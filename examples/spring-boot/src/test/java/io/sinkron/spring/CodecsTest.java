@@ -1,5 +1,6 @@
 package io.sinkron.spring;
 
+import com.fasterxml.jackson.annotation.JsonPropertyOrder;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -204,6 +205,28 @@ class CodecsTest {
             byte[] json = codec.encode(value);
             assertArrayEquals(json, codec.encode(codec.decode(json)), value::toString);
         }
+    }
+
+    /** Parses its text at the first call of the getter, which must therefore not come before the text. */
+    @JsonPropertyOrder({"tags", "text"})
+    public static class Lazy {
+        public String text = "";
+        private List<String> parsed;
+
+        public List<String> getTags() {
+            if (parsed == null) {
+                parsed = List.of(text.split(","));
+            }
+            return parsed;
+        }
+    }
+
+    @Test
+    void aGetterKeepsNothingThatItHasComputedFromAHalfReadObject() throws Exception {
+        Codec<Lazy> codec = new JacksonCodecs(new DefaultListableBeanFactory()).json(Lazy.class);
+        Lazy lazy = new Lazy();
+        lazy.text = "a,b";
+        assertEquals(List.of("a", "b"), codec.decode(codec.encode(lazy)).getTags());
     }
 
     public static class Email {

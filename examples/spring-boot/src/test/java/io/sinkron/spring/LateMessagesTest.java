@@ -1,5 +1,8 @@
 package io.sinkron.spring;
 
+import reactor.core.scheduler.Schedulers;
+import reactor.core.publisher.Mono;
+import java.util.concurrent.atomic.AtomicBoolean;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -264,6 +267,47 @@ class LateMessagesTest {
             assertStored(List.of("first", "second", "third", "fourth", "fifth"));
             started.join();
         }
+    }
+
+    @EnableScheduling
+    static class ReactiveWorkers {
+        @QueueListener("tasks")
+        public Mono<Void> listen(String task) {
+            return job();
+        }
+
+        @RunOnce("nightly")
+        @Scheduled(cron = "0 0 0 * * *")
+        public Mono<Void> job() {
+            return Mono.<Void>fromRunnable(Workers.work).subscribeOn(Schedulers.boundedElastic());
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aListenerAndAJobSendWhatTheirOtherThreadHasGivenUp(boolean isListener) {
+        usePatience(Duration.ofMillis(300));
+        orders.configure(QueueSettings.defaults().maxLength(1));
+        orders.send("first");
+        AtomicBoolean isDone = new AtomicBoolean();
+        Workers.work = () -> {
+            if (!isDone.getAndSet(true)) {
+                inTransaction(() -> List.of("second", "third").forEach(value -> sender.send("orders", value)));
+            }
+        };
+        try (var workers = Apps.start(client, ReactiveWorkers.class)) {
+            if (isListener) {
+                sender.send("tasks", "task");
+            } else {
+                workers.getBean(ReactiveWorkers.class).job().onErrorComplete().subscribe();
+            }
+            Apps.await(
+                    "the other thread has given up",
+                    () -> !logs.with("ERROR", "has committed").isEmpty());
+            orders.configure(QueueSettings.defaults());
+            Apps.await("all are stored", () -> orders.stats().ready() == 3);
+        }
+        assertStored(List.of("first", "second", "third"));
     }
 
     /** Runs a job whose first transaction leaves a message for the full queue. */

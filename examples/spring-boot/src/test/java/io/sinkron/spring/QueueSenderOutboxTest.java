@@ -1,5 +1,21 @@
 package io.sinkron.spring;
 
+import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
+import org.springframework.orm.jpa.persistenceunit.PersistenceManagedTypes;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.orm.jpa.LocalContainerEntityManagerFactoryBean;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
+import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.event.spi.PostCommitInsertEventListener;
+import org.hibernate.event.spi.PostInsertEvent;
+import org.hibernate.event.spi.EventType;
+import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.Id;
+import jakarta.persistence.Entity;
+import java.util.stream.Collectors;
+import java.util.Map;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -228,6 +244,61 @@ class QueueSenderOutboxTest {
         assertRelayed(false);
         commit("plain");
         assertRelayed(true);
+    }
+
+    /** Spring may close the relay before a bean that finishes its work when it is closed. */
+    @Test
+    void aTransactionQualifiesAfterTheOwnRelayHasStopped() {
+        start(database, CREATE);
+        OutboxRelay own = app.getBean(OutboxRelay.class);
+        Apps.await("the relay is active", own::isActive);
+        own.close();
+        commit("last");
+        try (OutboxRelay _ = Outbox.startRelay(client, database)) {
+            assertRelayed(true);
+        }
+    }
+
+    @Entity(name = "sale")
+    static class Sale {
+        @Id
+        long id;
+    }
+
+    @Test
+    void aMessageFromHibernatesPostCommitListenerIsSentAfterTheCommit() {
+        LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
+        factory.setDataSource(database);
+        factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
+        factory.setManagedTypes(PersistenceManagedTypes.of(Sale.class.getName()));
+        factory.getJpaPropertyMap().put("hibernate.hbm2ddl.auto", "create");
+        factory.afterPropertiesSet();
+        try (EntityManagerFactory entities = factory.getObject()) {
+            app = Apps.start(client, database, new JpaTransactionManager(entities), WithOutbox.class, CREATE);
+            var events = entities.unwrap(SessionFactoryImplementor.class).getEventListenerRegistry();
+            EntityManager shared = SharedEntityManagerCreator.createSharedEntityManager(entities);
+            events.appendListeners(EventType.POST_INSERT, _ -> send("flushed"));
+            events.appendListeners(EventType.POST_COMMIT_INSERT, new PostCommitInsertEventListener() {
+                @Override
+                public void onPostInsert(PostInsertEvent event) {
+                    send("committed");
+                }
+
+                @Override
+                public void onPostInsertCommitFailed(PostInsertEvent event) {}
+
+                @Override
+                public boolean requiresPostCommitHandling(EntityPersister persister) {
+                    return true;
+                }
+            });
+            transaction().executeWithoutResult(_ -> shared.persist(new Sale()));
+            assertEquals(
+                    Map.of("flushed", true, "committed", false),
+                    receive(2).stream()
+                            .collect(Collectors.toMap(
+                                    Delivery::value, each -> each.headers().containsKey("send-id"))));
+        }
     }
 
     @Test

@@ -1,5 +1,8 @@
 package io.sinkron.spring;
 
+import org.springframework.transaction.annotation.Propagation;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -98,6 +101,22 @@ class SmallPoolTest {
     void withJdbc() {
         start(new DataSourceTransactionManager(pool));
         sendFourInEveryWay();
+        assertInOutbox(4);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"SUPPORTS", "NOT_SUPPORTED"})
+    void afterAQueryWithoutATransaction(Propagation propagation) {
+        start(new DataSourceTransactionManager(pool));
+        inTransaction(false, this::send);
+        TransactionTemplate scope = new TransactionTemplate(app.getBean(PlatformTransactionManager.class));
+        scope.setPropagationBehavior(propagation.value());
+        scope.executeWithoutResult(_ -> {
+            new JdbcTemplate(pool).execute("SELECT 1");
+            send();
+            inTransaction(false, this::send);
+            send();
+        });
         assertInOutbox(4);
     }
 

@@ -289,6 +289,10 @@ class StaleEntitiesTest {
 
         @ManyToMany
         Set<Seat> seats = new HashSet<>();
+
+        @ManyToMany
+        @JoinTable(name = "invoice_reader")
+        Set<Customer> readers = new HashSet<>();
     }
 
     @Entity(name = "cart")
@@ -693,6 +697,29 @@ class StaleEntitiesTest {
             locked.run(id, () -> invoice.get().cents++);
         });
         assertEquals(3, invoice.get().cents);
+    }
+
+    @Test
+    void anElementThatTheSameFlushHidesIsNoConflict() {
+        inTransaction(() -> {
+            Customer reader = new Customer();
+            reader.id = id;
+            reader.gone = false;
+            Invoice created = new Invoice();
+            created.id = id;
+            created.readers.add(reader);
+            List.of(reader, created).forEach(database::persist);
+        });
+        inTransaction(() -> {
+            // The writes of so large a session are compared with their rows.
+            LongStream.range(id + 2, id + 62).forEach(this::open);
+            locked.run(id, () -> {
+                Set<Customer> readers = database.find(Invoice.class, id).readers;
+                readers.iterator().next().gone = true;
+                readers.clear();
+            });
+        });
+        assertNull(database.find(Customer.class, id));
     }
 
     @Test
