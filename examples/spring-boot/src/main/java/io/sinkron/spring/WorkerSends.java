@@ -1,15 +1,15 @@
 package io.sinkron.spring;
 
-import java.util.stream.Stream;
-import java.util.Set;
-import java.util.HashSet;
 import io.micrometer.observation.Observation;
 import io.sinkron.runtime.SystemPlatform;
 import io.sinkron.spring.support.Futures;
 import java.lang.ScopedValue.CallableOp;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
