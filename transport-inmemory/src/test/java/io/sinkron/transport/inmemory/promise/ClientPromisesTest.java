@@ -295,6 +295,7 @@ class ClientPromisesTest {
     void theMemberOfAClientThatIsCutOffWritesOnlyAfterItsLease(boolean seesTheConnectionEnd) {
         awaitPreferredMember();
         int member = cluster.memberOf(client);
+        createStock(member);
         cluster.call(member, () -> stock(member).put("apples", 7L));
         cluster.call(client, () -> stock(client).get("apples"));
         cluster.isolate(client);

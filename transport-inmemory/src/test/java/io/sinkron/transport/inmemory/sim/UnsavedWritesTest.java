@@ -18,6 +18,7 @@ import io.sinkron.spi.Message;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.WorldObserver;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -152,9 +153,13 @@ class UnsavedWritesTest implements WorldObserver {
         start(Memory.REPLICATED);
         stallDisks();
         List<CompletableFuture<Long>> burst = burst(120, CacheImport.PATIENT);
+        List<Integer> finished = new ArrayList<>();
+        IntStream.range(0, 120).forEach(i -> {
+            var _ = burst.get(i).thenRun(() -> finished.add(i));
+        });
         three.pass(ofMillis(100));
-        int written =
-                IntStream.range(0, 120).filter(i -> burst.get(i).isDone()).max().orElseThrow();
+        // The burst exceeds the cache, so its first lines are being evicted, and their rewrite waits for the disks.
+        int written = finished.getLast();
         int waiting = IntStream.range(0, 120)
                 .filter(i -> !burst.get(i).isDone())
                 .max()
