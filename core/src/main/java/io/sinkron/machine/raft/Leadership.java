@@ -1,5 +1,6 @@
 package io.sinkron.machine.raft;
 
+import java.util.Comparator;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Configuration;
 import io.sinkron.cluster.ElectionTimeouts;
@@ -422,12 +423,15 @@ final class Leadership {
             return index;
         }
 
-        /** Returns the voters that could lead next, the one with the longest matching log first. */
+        /** Returns the voters that could lead next, by their matching logs and then by the delay of their answers. */
         List<NodeId> successors() {
             return state.configuration().voters().stream()
                     .filter(voter -> !voter.is(state.server()) && isAlive(voter))
-                    .sorted((a, b) -> Long.compare(replication.matchOf(b), replication.matchOf(a)))
-                    .map(Server::id)
+                    .map(voter -> replication.progress(voter.id()).orElseThrow())
+                    .sorted(Comparator.comparingLong(Progress::match)
+                            .thenComparingLong(peer -> peer.answeredRound() - state.now())
+                            .reversed())
+                    .map(Progress::peer)
                     .toList();
         }
 

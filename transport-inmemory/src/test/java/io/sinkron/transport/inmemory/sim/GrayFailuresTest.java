@@ -246,6 +246,17 @@ class GrayFailuresTest {
     }
 
     @Test
+    void aLeaderWithASlowDiskPrefersAQuickSuccessor() {
+        start();
+        slow(1, 170);
+        pass(2);
+        three.machine(0).disk().slowSyncs(4_000 * MILLI);
+        three.run(0, () -> cluster(0).set("leaseMillis", 1_100));
+        three.until(() -> status().term() > before.term() && status().leader().isPresent());
+        assertEquals(Optional.of(id(2)), status().leader());
+    }
+
+    @Test
     @Tag("slow")
     void ifTheWholeNetworkIsSlowTheLeaderChangesOnce() {
         start();
