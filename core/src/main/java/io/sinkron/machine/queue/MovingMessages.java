@@ -188,15 +188,15 @@ final class MovingMessages {
             messages.remove(movingMessage.message.sequence);
             return messages.isEmpty() ? null : messages;
         });
-        long extraBytes = movingMessage.extraBytes();
         if (movingMessage.to.equals(lane)) {
             forImages.remove(movingMessage);
             bySequence.remove(movingMessage.message.sequence);
-            sums.remove(movingMessage.message, extraBytes);
+            sums.remove(movingMessage.message, movingMessage.extraBytes());
         } else {
             forImages.changes(movingMessage);
+            long before = HeapSize.ENTRY + HeapSize.of(movingMessage.to);
             movingMessage.to = movingMessage.to.replace(lane, "");
-            sums.grow(movingMessage.extraBytes() - extraBytes);
+            sums.grow(HeapSize.of(movingMessage.to) - before);
         }
     }
 

@@ -226,6 +226,19 @@ public final class QueueTables {
         return table == null ? present.refusal() : refusal(table, present, true, 0, sizes.backlog);
     }
 
+    /** Returns the refusal that a transfer's enqueue would get now; empty if it may be stored. Changes nothing. */
+    Optional<QueueAnswer> refusalOfTransfer(String queue, QueueOp.Enqueue op) {
+        QueueTable table = existing.get(queue);
+        if (table == null) {
+            return Optional.empty();
+        }
+        long fullAt = QueueTable.isMove(op) || drainsTopic(table, op)
+                ? 0
+                : refusal(queue, room).map(StateFull::budgetBytes).orElse(0L);
+        // At the time 0, no deduplication id has expired, so no repeated move is refused.
+        return Optional.ofNullable(table.refusal(op, null, 0, fullAt));
+    }
+
     /**
      * @param hasShare whether the queue is refused once it has taken its share
      * @param grownBytes how much the state has grown since the room was measured

@@ -207,7 +207,8 @@ final class TopicOwner {
             MoveTransfer transfer = new MoveTransfer(topic.name, alive, options.maxBatchBytes(), nonces.next(), false);
             lane.transfer = transfer;
             lane.offered = alive.size();
-            transfer.begin(Optional.empty()).ifPresentOrElse(state::send, () -> backOff(topic, lane, transfer, now));
+            transfer.begin(topic.tableIn(replica.get()).map(_ -> replica.get()))
+                    .ifPresentOrElse(state::send, () -> backOff(topic, lane, transfer, now));
         }
     }
 

@@ -1,0 +1,142 @@
+package io.sinkron.transport.inmemory.sim;
+
+import static java.time.Duration.ofMillis;
+import static java.time.Duration.ofSeconds;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.sinkron.Codec;
+import io.sinkron.NodeId;
+import io.sinkron.common.FeatureLevel;
+import io.sinkron.machine.raft.RaftMessage.AppendEntries;
+import io.sinkron.queue.MessageQueue;
+import io.sinkron.spi.Message;
+import io.sinkron.spi.NewMessage;
+import io.sinkron.spi.QueueOp;
+import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
+import io.sinkron.transport.inmemory.sim.world.WorldObserver;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A topic's copies and redriven messages, whose target is full or loses them. */
+class QueueTransfersTest implements WorldObserver {
+    private static final byte[] BODY = new byte[10_000];
+
+    private SimulatedNodes three;
+    private long longestEntry;
+
+    @AfterEach
+    void stop() {
+        three.close();
+    }
+
+    @Override
+    public void sent(NodeId from, NodeId to, Message message) {
+        if (message instanceof AppendEntries append) {
+            append.entries()
+                    .forEach(entry ->
+                            longestEntry = Math.max(longestEntry, entry.payload().size()));
+        }
+    }
+
+    private MessageQueue<byte[]> queue(String name) {
+        return three.node(0).queue(name, Codec.bytes());
+    }
+
+    private long ready(String name) {
+        return three.call(0, () -> queue(name).stats().ready());
+    }
+
+    private void transfer(boolean isTopic) {
+        if (isTopic) {
+            three.node(0).queues().bind("source", "target");
+        } else {
+            three.node(0).queues().redrive("source", "target", 0);
+        }
+    }
+
+    private void assertNoBodyIsLogged() {
+        three.pass(ofSeconds(3));
+        longestEntry = 0;
+        three.pass(ofSeconds(10));
+        assertTrue(longestEntry < BODY.length, longestEntry + " bytes");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void whatAFullQueueRefusesStaysOutOfTheLog(boolean isTopic) {
+        three = new SimulatedNodes(Memory.REPLICATED, options -> options, this);
+        three.run(0, () -> {
+            queue("target").reconfigure(settings -> settings.maxBytes(35_000));
+            for (int i = 0; i < 10; i++) {
+                queue("source").send(BODY);
+            }
+            transfer(isTopic);
+        });
+        assertNoBodyIsLogged();
+        assertEquals(3, ready("target"));
+        three.run(0, () -> queue("target").reconfigure(settings -> settings.maxBytes(0)));
+        three.pass(ofSeconds(10));
+        assertEquals(10, ready("target"));
+    }
+
+    @Test
+    void copiesStayOutOfTheLogUntilACacheFreesTheBudget() {
+        three = new SimulatedNodes(Memory.REPLICATED, options -> options, this);
+        three.run(0, () -> {
+            queue("target").reconfigure(settings -> settings.maxLength(3));
+            transfer(true);
+            for (int i = 0; i < 10; i++) {
+                queue("source").send(BODY);
+            }
+        });
+        three.fillBudget();
+        three.run(0, () -> queue("target").reconfigure(settings -> settings.maxLength(0)));
+        assertNoBodyIsLogged();
+        assertEquals(3, ready("target"));
+        three.run(0, () -> three.node(0).cache("ballast", Codec.utf8(), Codec.utf8()).invalidateAll());
+        three.pass(ofSeconds(30));
+        assertEquals(10, ready("target"));
+    }
+
+    /** Imitates a write that a replica lacks: the store confirms messages that vanish at once. */
+    private static QueueOp lost(QueueOp.Enqueue enqueue) {
+        List<NewMessage> fleeting = enqueue.messages().stream()
+                .map(each -> new NewMessage(
+                        each.body(), each.headers(), each.priority(), 0, 1, Optional.empty(), each.group()))
+                .toList();
+        return new QueueOp.Enqueue(fleeting, enqueue.remember(), enqueue.nonce(), enqueue.kind());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aTransferIsRepeatedIfTheExternalStoreFailsBeforeItsSourceForgets(boolean isTopic) {
+        three = new SimulatedNodes(Memory.EXTERNAL, SimulatedNodes::withExternalQueues);
+        three.run(0, () -> queue("source").send(BODY));
+        AtomicBoolean isLost = new AtomicBoolean();
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        three.store().queueRulesOf(FeatureLevel.HIGHEST, operation -> {
+            boolean forgets = operation instanceof QueueOp.ForgetCopies || operation instanceof QueueOp.ForgetMoves;
+            if (forgets && !hasFailed.getAndSet(true)) {
+                three.store().away(true);
+            }
+            return operation instanceof QueueOp.Enqueue enqueue && !isLost.getAndSet(true) ? lost(enqueue) : operation;
+        });
+        var begun = three.begin(0, () -> {
+            transfer(isTopic);
+            return true;
+        });
+        three.until(hasFailed::get);
+        three.pass(ofMillis(200));
+        three.store().away(false);
+        three.await(begun);
+        three.pass(ofSeconds(10));
+        assertEquals(1, ready("target"));
+        assertEquals(0, three.call(0, () -> queue("source").stats().leaving()));
+    }
+}
