@@ -1,6 +1,5 @@
 package io.sinkron.machine.raft;
 
-import java.util.Comparator;
 import io.sinkron.NodeId;
 import io.sinkron.cluster.Configuration;
 import io.sinkron.cluster.ElectionTimeouts;
@@ -20,6 +19,7 @@ import io.sinkron.machine.raft.ReadIndex.LeaderReads;
 import io.sinkron.spi.LogEntry;
 import io.sinkron.spi.SnapshotContent;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
