@@ -147,6 +147,9 @@ class ClientCachesTest {
     @Test
     void aClientThatIsCutOffMarksItsCopiesAndThenRefusesReads() {
         start(new SimulatedNodes(Memory.REPLICATED));
+        // The first use writes the cache's descriptor in the background, which recalls the client's copies.
+        cluster.call(client, () -> pages(client));
+        cluster.pass(Duration.ofMillis(200));
         cluster.call(client, () -> pages(client).put("a", "old"));
         cluster.isolate(client);
         cluster.call(0, () -> pages(0).put("a", "new"));

@@ -51,6 +51,8 @@ class FullPromisesTest {
 
     private int fill() {
         int sent = three.fillWithMessages("q");
+        // The state shrinks when it forgets the answers of these sends.
+        three.pass(Duration.ofSeconds(2));
         three.fillBudget();
         return sent;
     }

@@ -39,8 +39,8 @@ class QueueTransfersTest implements WorldObserver {
     public void sent(NodeId from, NodeId to, Message message) {
         if (message instanceof AppendEntries append) {
             append.entries()
-                    .forEach(entry ->
-                            longestEntry = Math.max(longestEntry, entry.payload().size()));
+                    .forEach(entry -> longestEntry =
+                            Math.max(longestEntry, entry.payload().size()));
         }
     }
 
@@ -99,7 +99,9 @@ class QueueTransfersTest implements WorldObserver {
         three.run(0, () -> queue("target").reconfigure(settings -> settings.maxLength(0)));
         assertNoBodyIsLogged();
         assertEquals(3, ready("target"));
-        three.run(0, () -> three.node(0).cache("ballast", Codec.utf8(), Codec.utf8()).invalidateAll());
+        three.run(
+                0,
+                () -> three.node(0).cache("ballast", Codec.utf8(), Codec.utf8()).invalidateAll());
         three.pass(ofSeconds(30));
         assertEquals(10, ready("target"));
     }

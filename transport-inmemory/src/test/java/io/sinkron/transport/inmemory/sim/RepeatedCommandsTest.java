@@ -25,10 +25,11 @@ class RepeatedCommandsTest {
             three.pass(Duration.ofSeconds(5));
             long before = three.node(leader).cluster().status().commitIndex();
 
+            // The stall ends between two repetitions, because one that arrives just after the commit is logged.
             for (int follower = 1; follower <= 2; follower++) {
                 three.machine((leader + follower) % 3)
                         .disk()
-                        .stall(Duration.ofSeconds(4).toNanos());
+                        .stall(Duration.ofMillis(4_500).toNanos());
             }
             LockHandle held = three.call(caller, () -> locks.lock("delayed", WAIT));
             three.pass(Duration.ofMillis(100));
