@@ -194,9 +194,9 @@ final class MovingMessages {
             sums.remove(movingMessage.message, movingMessage.extraBytes());
         } else {
             forImages.changes(movingMessage);
-            long before = HeapSize.ENTRY + HeapSize.of(movingMessage.to);
+            int before = HeapSize.ENTRY + HeapSize.of(movingMessage.to);
             movingMessage.to = movingMessage.to.replace(lane, "");
-            sums.grow(HeapSize.of(movingMessage.to) - before);
+            sums.grow((long) HeapSize.of(movingMessage.to) - before);
         }
     }
 
