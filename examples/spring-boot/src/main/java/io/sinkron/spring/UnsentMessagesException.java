@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  * If the cluster was unreachable, it may have stored the first unsent message of each queue. A deduplication id makes
  * it safe to send that message again. A transaction that writes to the outbox never throws this exception.
  *
- * <p>A listener or a job gets it from a transaction on another thread, as in a {@code Mono}. Let it fail the method,
- * also as a cause: the starter then sends the messages, before the listener or job is retried.
+ * <p>A listener or a job gets this exception from a transaction on another thread, as in a {@code Mono}. Don't send the
+ * messages yourself there. If the method fails with this exception, or with one that it has caused, the starter sends
+ * them before any retry.
  */
 @NullMarked
 public final class UnsentMessagesException extends RuntimeException {
