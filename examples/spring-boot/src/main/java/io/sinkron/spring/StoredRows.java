@@ -32,7 +32,9 @@ import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.metamodel.mapping.BasicValuedModelPart;
 import org.hibernate.metamodel.mapping.EntityAssociationMapping;
+import org.hibernate.metamodel.mapping.ForeignKeyDescriptor;
 import org.hibernate.persister.collection.CollectionPersister;
+import org.hibernate.persister.entity.EntityPersister;
 import org.hibernate.type.BasicType;
 import org.hibernate.type.ComponentType;
 import org.hibernate.type.EntityType;
@@ -57,11 +59,11 @@ final class StoredRows implements AutoCloseable {
             Type type,
             boolean isCompared,
             @Nullable Object loaded) {
-        /** Splits an embeddable that may contain a collection, because a query can't select it as a whole. */
+        /** Splits an embeddable that may contain an association, because each of those needs a query or a join. */
         Stream<Attribute> selectable() {
             if (!(type instanceof ComponentType parts)
                     || Stream.of(parts.getSubtypes())
-                            .noneMatch(part -> part.isCollectionType() || part.isComponentType())) {
+                            .noneMatch(part -> part.isAssociationType() || part.isComponentType())) {
                 return Stream.of(this);
             }
             return IntStream.range(0, parts.getSubtypes().length)
@@ -122,8 +124,8 @@ final class StoredRows implements AutoCloseable {
         return !select("0", entry.getEntityName() + " o", entry.getId(), "").isEmpty();
     }
 
-    private List<Object[]> select(String columns, String from, Object id, String order) {
-        String query = "select " + columns + " from " + from + " where id(o) = :id " + order;
+    private List<Object[]> select(String columns, String from, Object id, String rest) {
+        String query = "select " + columns + " from " + from + " where id(o) = :id " + rest;
         return reader.createSelectionQuery(query, Object[].class)
                 .setParameter("id", id)
                 .getResultList();
@@ -140,6 +142,7 @@ final class StoredRows implements AutoCloseable {
                 .toList();
         StringBuilder columns = new StringBuilder("0");
         StringBuilder from = new StringBuilder(entry.getEntityName() + " o");
+        StringBuilder conditions = new StringBuilder();
         for (int i = 0; i < written.size(); i++) {
             String path = "o." + written.get(i).path;
             if (!(entry.getPersister().findByPath(written.get(i).path) instanceof EntityAssociationMapping toOne)) {
@@ -152,9 +155,15 @@ final class StoredRows implements AutoCloseable {
             } else {
                 columns.append(", id(a" + i + ")");
                 from.append(" left join " + path + " a" + i);
+                if (written.get(i).loaded != null
+                        && toOne.getSideNature() == ForeignKeyDescriptor.Nature.KEY
+                        && canBeHidden(toOne.getAssociatedEntityMappingType().getEntityPersister())) {
+                    // The join gives null for a hidden row, just as for a cleared reference.
+                    conditions.append(" and fk(" + path + ") is not null");
+                }
             }
         }
-        List<Object[]> rows = select(columns.toString(), from.toString(), entry.getId(), "");
+        List<Object[]> rows = select(columns.toString(), from.toString(), entry.getId(), conditions.toString());
         return rows.isEmpty()
                 || IntStream.range(0, written.size())
                         .anyMatch(i -> !isSame(written.get(i).type, rows.getFirst()[i + 1], written.get(i).loaded));
@@ -212,7 +221,7 @@ final class StoredRows implements AutoCloseable {
                     .orElse(-1);
             if (match >= 0) {
                 rows.remove(match);
-            } else if (!(isFlushing && isHiddenElement(element, loaded))) {
+            } else if (!(isFlushing && isHiddenByOwnUpdate(element, loaded))) {
                 return true;
             }
         }
@@ -220,9 +229,12 @@ final class StoredRows implements AutoCloseable {
     }
 
     /** A flush updates entities before collections, and such an update can hide an element. */
-    private boolean isHiddenElement(Type element, Object loaded) {
+    private boolean isHiddenByOwnUpdate(Type element, Object loaded) {
         Object entity = loaded instanceof Map.Entry<?, ?> pair ? pair.getValue() : loaded;
-        return element instanceof EntityType target && isHidden(target, idOf(target, entity));
+        return element instanceof EntityType target
+                && session.contains(entity)
+                && session.getCurrentLockMode(entity) == LockMode.WRITE
+                && isHidden(target, idOf(target, entity));
     }
 
     static Stream<PersistentCollection<?>> collectionsOf(EntityEntry entry) {
@@ -279,8 +291,12 @@ final class StoredRows implements AutoCloseable {
     private boolean isHidden(EntityType target, @Nullable Object id) {
         var type = target.getAssociatedEntityPersister(session.getFactory());
         return id != null
-                && (type.hasWhereRestrictions() || type.getSoftDeleteMapping() != null)
+                && canBeHidden(type)
                 && select("0", type.getEntityName() + " o", id, "").isEmpty();
+    }
+
+    private static boolean canBeHidden(EntityPersister type) {
+        return type.hasWhereRestrictions() || type.getSoftDeleteMapping() != null;
     }
 
     /** The later tests are for converted, serialized and JSON values, whose classes may lack {@code equals}. */

@@ -51,6 +51,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -74,6 +75,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.orm.jpa.EntityManagerHolder;
@@ -293,6 +296,41 @@ class StaleEntitiesTest {
         @ManyToMany
         @JoinTable(name = "invoice_reader")
         Set<Customer> readers = new HashSet<>();
+
+        @ManyToMany
+        @JoinTable(name = "invoice_payer")
+        List<Customer> payers = new ArrayList<>();
+
+        @ManyToOne(fetch = FetchType.LAZY)
+        @JoinTable(name = "invoice_agent")
+        Customer agent;
+
+        @ManyToOne(fetch = FetchType.LAZY)
+        Branch branch;
+
+        @Embedded
+        Shipping shipping = new Shipping();
+    }
+
+    @Embeddable
+    static class Shipping {
+        int parcels = 1;
+
+        @ManyToOne(fetch = FetchType.LAZY)
+        Customer recipient;
+    }
+
+    @Entity(name = "branch")
+    @IdClass(SeatId.class)
+    @SQLRestriction("gone = false")
+    static class Branch {
+        @Id
+        long hall;
+
+        @Id
+        long place;
+
+        boolean gone;
     }
 
     @Entity(name = "cart")
@@ -426,6 +464,7 @@ class StaleEntitiesTest {
                         Track.class,
                         Profile.class,
                         Customer.class,
+                        Branch.class,
                         Invoice.class,
                         Cart.class)
                 .map(Class::getName)
@@ -702,13 +741,10 @@ class StaleEntitiesTest {
     @Test
     void anElementThatTheSameFlushHidesIsNoConflict() {
         inTransaction(() -> {
-            Customer reader = new Customer();
-            reader.id = id;
-            reader.gone = false;
             Invoice created = new Invoice();
             created.id = id;
-            created.readers.add(reader);
-            List.of(reader, created).forEach(database::persist);
+            created.readers.add(visibleCustomer(id));
+            database.persist(created);
         });
         inTransaction(() -> {
             // The writes of so large a session are compared with their rows.
@@ -722,24 +758,73 @@ class StaleEntitiesTest {
         assertNull(database.find(Customer.class, id));
     }
 
+    /** Hibernate rewrites all rows of a list without an order column, so the write would restore the link. */
     @Test
-    void aReferenceThatThePreviousHolderHasClearedIsNotTakenForAHiddenRow() {
+    void anElementThatThePreviousHolderHasHiddenAndUnlinkedIsAConflict() {
+        Supplier<List<Customer>> payers = () -> database.find(Invoice.class, id).payers;
+        inTransaction(() -> {
+            Invoice created = new Invoice();
+            created.id = id;
+            created.payers.add(visibleCustomer(id));
+            database.persist(created);
+        });
+        assertRefused(() -> inTransaction(() -> {
+            assertEquals(1, payers.get().size());
+            payers.get().add(visibleCustomer(id + 1));
+            previousHolder(_ -> payers.get().removeFirst().gone = true);
+            locked.run(id, () -> {});
+        }));
+    }
+
+    private Customer visibleCustomer(long key) {
+        Customer customer = new Customer();
+        customer.id = key;
+        customer.gone = false;
+        database.persist(customer);
+        return customer;
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aReferenceThatThePreviousHolderHasClearedIsNotTakenForAHiddenRow(boolean isHiddenToo) {
         Supplier<Invoice> invoice = () -> database.find(Invoice.class, id);
         inTransaction(() -> {
             Invoice created = new Invoice();
             created.id = id;
-            created.customer = new Customer();
-            created.customer.id = id;
-            created.customer.gone = false;
-            List.of(created.customer, created).forEach(database::persist);
+            created.customer = visibleCustomer(id);
+            created.agent = created.customer;
+            created.shipping.recipient = created.customer;
+            created.branch = new Branch();
+            created.branch.hall = id;
+            List.of(created.branch, created).forEach(database::persist);
         });
-        inRequest(() -> {
-            Invoice early = invoice.get();
-            previousHolder(_ -> invoice.get().customer = null);
-            locked.run(id, () -> early.cents++);
+        Consumer<Boolean> hide =
+                isHidden -> Stream.of("customer SET gone = ? WHERE id", "branch SET gone = ? WHERE hall")
+                        .forEach(rows -> database.createNativeQuery("UPDATE " + rows + " = " + id)
+                                .setParameter(1, isHidden)
+                                .executeUpdate());
+        inTransaction(() -> hide.accept(isHiddenToo));
+        inTransaction(() -> {
+            invoice.get().cents++;
+            locked.run(id, () -> invoice.get().cents++);
         });
-        assertEquals(1, invoice.get().cents);
-        assertNull(invoice.get().customer);
+        List<Consumer<Invoice>> clearings = List.of(
+                each -> each.customer = null,
+                each -> each.agent = null,
+                each -> each.shipping.recipient = null,
+                each -> each.branch = null);
+        for (Consumer<Invoice> clear : clearings) {
+            inRequest(() -> {
+                Invoice early = invoice.get();
+                previousHolder(_ -> clear.accept(invoice.get()));
+                locked.run(id, () -> early.cents++);
+            });
+        }
+        inTransaction(() -> hide.accept(false));
+        Invoice stored = invoice.get();
+        assertEquals(2 + clearings.size(), stored.cents);
+        assertTrue(Stream.of(stored.customer, stored.agent, stored.shipping.recipient, stored.branch)
+                .allMatch(Objects::isNull));
     }
 
     /** PostgreSQL can't change the isolation level once a statement has begun a transaction. */
