@@ -308,6 +308,10 @@ class LateMessagesTest {
             Apps.await("all are stored", () -> orders.stats().ready() == 3);
         }
         assertStored(List.of("first", "second", "third"));
+        assertEquals(
+                1,
+                logs.with("WARN", "2 unsent messages, the first for the queue 'orders'")
+                        .size());
     }
 
     /** Runs a job whose first transaction leaves a message for the full queue. */
