@@ -16,6 +16,7 @@ import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.time.Month;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -205,6 +206,25 @@ class CodecsTest {
             byte[] json = codec.encode(value);
             assertArrayEquals(json, codec.encode(codec.decode(json)), value::toString);
         }
+    }
+
+    /** Its getter has another type than its final field, so it needs the changelog's annotation. */
+    public static class Counted {
+        public String name = "";
+
+        @JsonProperty(access = JsonProperty.Access.READ_ONLY)
+        private final Set<String> views = new HashSet<>();
+
+        public int getViews() {
+            return views.size();
+        }
+    }
+
+    @Test
+    void aFinalFieldThatIsReadOnlyIsWrittenButNotRead() throws Exception {
+        Codec<Counted> codec = new JacksonCodecs(new DefaultListableBeanFactory()).json(Counted.class);
+        assertArrayEquals(json("{'name':'','views':0}"), codec.encode(new Counted()));
+        assertEquals("tea", codec.decode(json("{'name':'tea','views':3}")).name);
     }
 
     /** Parses its text at the first call of the getter, which must therefore not come before the text. */

@@ -141,4 +141,33 @@ class QueueTransfersTest implements WorldObserver {
         assertEquals(1, ready("target"));
         assertEquals(0, three.call(0, () -> queue("source").stats().leaving()));
     }
+
+    @Test
+    void whatAPurgeHasDiscardedIsNotTransferredAfterTheExternalStoreFails() {
+        three = new SimulatedNodes(Memory.EXTERNAL, SimulatedNodes::withExternalQueues);
+        three.run(0, () -> {
+            queue("target").reconfigure(settings -> settings.maxLength(1));
+            queue("target").send(BODY);
+            queue("source").reconfigure(settings -> settings.deadLetterQueue("target"));
+            queue("source").send(BODY);
+            queue("source").receive(1, ofSeconds(1)).getFirst().reject("broken");
+        });
+        three.pass(ofSeconds(3));
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        three.store().queueRulesOf(FeatureLevel.HIGHEST, operation -> {
+            if (operation instanceof QueueOp.ForgetMoves && !hasFailed.getAndSet(true)) {
+                three.store().away(true);
+            }
+            return operation;
+        });
+        var purged = three.begin(0, () -> three.node(0).queues().purge("source"));
+        three.until(hasFailed::get);
+        three.pass(ofMillis(200));
+        three.store().away(false);
+        assertEquals(1L, (long) three.await(purged));
+        three.run(0, () -> queue("target").reconfigure(settings -> settings.maxLength(0)));
+        three.pass(ofSeconds(30));
+        assertEquals(1, ready("target"));
+        assertEquals(0, three.call(0, () -> queue("source").stats().leaving()));
+    }
 }
