@@ -1,5 +1,7 @@
 package io.sinkron.machine.raft;
 
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import java.util.stream.IntStream;
 import static io.sinkron.machine.raft.RaftScenario.entries;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -366,9 +368,22 @@ class SnapshotTest {
         assertFalse(transfer.canSend(TINY));
         assertEquals(
                 List.of(new SnapshotStep.Finish(1, 4, 1, 0, Bytes.EMPTY)),
-                new SnapshotAssembly(1, RaftScenario.id(1), only, 8).add(only));
+                new SnapshotAssembly(1, RaftScenario.id(1), only).add(only));
         transfer.answered(0, 1, 0);
         assertTrue(transfer.isDelivered());
+    }
+
+    @Test
+    void a_follower_takes_sixteen_unwritten_pieces_of_any_size() {
+        String state = "x".repeat(17_000);
+        List<InstallSnapshot> pieces = IntStream.range(0, 17)
+                .mapToObj(i -> piece(1, 9, 1, state, 1_000 * i, 1_000 * (i + 1)))
+                .toList();
+        SnapshotAssembly assembly = new SnapshotAssembly(1, RaftScenario.id(1), pieces.getFirst());
+        pieces.subList(0, 16).forEach(piece -> assertEquals(1, assembly.add(piece).size()));
+        assertEquals(List.of(), assembly.add(pieces.getLast()));
+        assembly.written(1_000);
+        assertInstanceOf(SnapshotStep.Finish.class, assembly.add(pieces.getLast()).getLast());
     }
 
     @Test

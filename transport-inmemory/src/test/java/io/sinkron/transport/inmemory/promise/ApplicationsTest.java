@@ -35,12 +35,12 @@ class ApplicationsTest {
      * Invalid text in a later request of {@code lockAll}; a client's send that arrives after its repetition was refused;
      * a read whose founding of the cache loses its answer; a read that gets room in a cache of one line only near its deadline;
      * a write in doubt at a member with room for two lines; a permit of a rate that waits for a client's full link;
-     * two runs that cancel calls of {@code sendLatest}.
+     * two runs that cancel calls of {@code sendLatest}; a snapshot for a member with a smaller window than its leader's.
      */
     @Test
     @Tag("slow")
     void seedsWithRareSituationsKeepAllPromises() {
-        LongStream.of(4_100_508, 4_101_399, 4_101_927, 4_701_145, 27_000_449, 2_812_052, 2_812_411, 2_812_549)
+        LongStream.of(4_100_508, 4_101_399, 4_101_927, 4_701_145, 27_000_449, 2_812_052, 2_812_411, 2_812_549, 27_011_004_190_107L)
                 .forEach(ApplicationsTest::run);
     }
 
