@@ -367,8 +367,13 @@ final class Caller {
             // Some seeds draw a cache of one line. That limit refuses calls although no node stops.
             boolean isAtLimit = !run.has(Habit.CLOSING_NODES)
                     && String.valueOf(failure).contains("none of its entries can be evicted yet");
+            // A slow link delivers a request together with the end of its wait, and the members' links may swap them.
+            boolean isOvertaken = isClient()
+                    && run.has(Habit.SLOW_LINKS)
+                    && String.valueOf(failure).contains("did not reach the leader within its wait");
             boolean isDisturbed = failure instanceof SinkronException refused
                     && !isAtLimit
+                    && !isOvertaken
                     && !(mayLoseItsMember()
                             && refused.getMessage().contains("the retry was refused because of overload"))
                     && ((refused.refusal() instanceof Refusal.Unavailable && !mayBeRefused)
