@@ -2,9 +2,11 @@ package io.sinkron.spring;
 
 import jakarta.persistence.OptimisticLockException;
 import java.util.ArrayList;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.hibernate.SessionEventListener;
+import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.type.Type;
@@ -24,28 +26,57 @@ final class ReplacedValues implements SessionEventListener {
         this.owner = owner;
     }
 
-    /** Begins to watch the present values of an entity that is about to be refreshed. */
-    static void watch(Object entity, EntityEntry entry, EventSource session) {
-        ReplacedValues replaced = new ReplacedValues(entry);
-        StoredRows.collectionsOf(entry).forEach(collection -> replaced.changes.add(collection::isDirty));
-        Type[] types = entry.getPersister().getPropertyTypes();
-        Object[] values = entry.getPersister().getValues(entity);
+    /** Runs the refresh of one entity, and begins to watch the values that it has replaced in any of these entities. */
+    static void watch(EntityEntry refreshed, List<Object> entities, EventSource session, Runnable refresh) {
+        var values = valuesOf(entities, session);
+        refresh.run();
+        valuesOf(entities, session).keySet().forEach(values::remove);
+        ReplacedValues replaced = new ReplacedValues(refreshed);
         var factory = session.getFactory();
-        for (int i = 0; i < types.length; i++) {
-            Type type = types[i];
-            Object value = values[i];
-            if (type.isMutable()
-                    && !type.isAssociationType()
-                    && type.getReturnedClass().isInstance(value)) {
+        values.forEach((value, type) -> {
+            if (value instanceof PersistentCollection<?> collection) {
+                replaced.changes.add(collection::isDirty);
+            } else if (isMutableValue(type) && type.getReturnedClass().isInstance(value)) {
                 Object copy = type.deepCopy(value, factory);
                 if (type.isEqual(value, copy, factory)) {
                     replaced.changes.add(() -> !type.isEqual(value, copy, factory));
                 }
             }
-        }
+        });
         if (!replaced.changes.isEmpty()) {
             session.addEventListeners(replaced);
         }
+    }
+
+    /** Returns the entities' attribute values, their collections and the mutable elements of those, with their types. */
+    private static IdentityHashMap<Object, Type> valuesOf(List<Object> entities, EventSource session) {
+        var types = new IdentityHashMap<Object, Type>();
+        for (Object entity : entities) {
+            if (session.getPersistenceContextInternal().getEntry(entity) instanceof EntityEntry entry) {
+                Object[] values = entry.getPersister().getValues(entity);
+                for (int i = 0; i < values.length; i++) {
+                    types.put(values[i], entry.getPersister().getPropertyTypes()[i]);
+                }
+                StoredRows.collectionsOf(entry)
+                        .filter(each -> each.getRole() != null)
+                        .forEach(collection -> {
+                            var role = StoredRows.typeOf(collection, session);
+                            @SuppressWarnings("removal") // Hibernate 7 has no other way to the Type of an element
+                            Type element = role.getElementType();
+                            types.put(collection, element);
+                            if (collection.wasInitialized() && isMutableValue(element)) {
+                                collection
+                                        .entries(role)
+                                        .forEachRemaining(each -> types.put(collection.getElement(each), element));
+                            }
+                        });
+            }
+        }
+        return types;
+    }
+
+    private static boolean isMutableValue(Type type) {
+        return type.isMutable() && !type.isAssociationType();
     }
 
     @Override

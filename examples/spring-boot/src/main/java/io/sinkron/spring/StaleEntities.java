@@ -10,11 +10,13 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.hibernate.Hibernate;
 import org.hibernate.engine.spi.EntityEntry;
@@ -24,6 +26,7 @@ import org.hibernate.engine.spi.Status;
 import org.hibernate.event.spi.AbstractCollectionEvent;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.event.spi.EventType;
+import org.hibernate.type.OneToOneType;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 import org.springframework.orm.jpa.EntityManagerHolder;
@@ -115,15 +118,21 @@ final class StaleEntities {
         if (entity == null) {
             return true;
         }
-        EntityEntry entry = session.getPersistenceContextInternal().getEntry(entity);
+        PersistenceContext context = session.getPersistenceContextInternal();
+        EntityEntry entry = context.getEntry(entity);
         if (entry == null) {
             return true;
         }
+        List<Object> affected;
         try (StoredRows rows = StoredRows.forReading(session)) {
             if (!differs(entry, () -> rows.hasChanged(entry) || rows.haveCollectionsChanged(entry))) {
                 return true;
             }
-            if (wouldHideConflict(entry, session)
+            // The query of a refresh also overwrites the associated entities that it joins.
+            affected = entry.getPersister().hasCascades() ? all(context) : List.of(entity);
+            if (affected.stream()
+                            .anyMatch(each -> wouldHideConflict(context.getEntry(each))
+                                    || hasOtherReference(each, context.getEntry(each)))
                     || hasUnflushedChange(entity, entry, session)
                     || !rows.exists(entry)) {
                 return false;
@@ -134,9 +143,9 @@ final class StaleEntities {
             }
             return false; // PostgreSQL, for example, reads large objects only in a transaction.
         }
-        ReplacedValues.watch(entity, entry, session);
         // The last argument stops the cascade, which would fail at a child that the previous holder has deleted.
-        session.refresh(entry.getEntityName(), entity, other -> other == entity);
+        Runnable refresh = () -> session.refresh(entry.getEntityName(), entity, other -> other == entity);
+        ReplacedValues.watch(entry, affected, session, refresh);
         return true;
     }
 
@@ -158,18 +167,25 @@ final class StaleEntities {
         }
     }
 
-    /** A new version would let the caller write on the basis of what it has read before, despite optimistic locking. */
-    private static boolean wouldHideConflict(EntityEntry entry, EventSource session) {
+    /** A new state would let the caller write on the basis of what it has read before, despite optimistic locking. */
+    private static boolean wouldHideConflict(EntityEntry entry) {
         return entry.getPersister().isVersioned()
-                || (entry.getPersister().hasCascades()
-                        && Stream.of(session.getPersistenceContextInternal().reentrantSafeEntityEntries())
-                                .anyMatch(each -> each.getValue().getPersister().isVersioned()));
+                || entry.getPersister().optimisticLockStyle().isAllOrDirty();
+    }
+
+    /** Hibernate's dirty checks skip the inverse side of a one-to-one, although a flush cascades to it. */
+    @SuppressWarnings("ReferenceEquality") // asks for the same instance
+    private static boolean hasOtherReference(Object entity, EntityEntry entry) {
+        var type = entry.getPersister();
+        Object[] loaded = Objects.requireNonNullElse(entry.getLoadedState(), new Object[0]);
+        return IntStream.range(0, loaded.length)
+                .anyMatch(i ->
+                        type.getPropertyTypes()[i] instanceof OneToOneType && type.getValue(entity, i) != loaded[i]);
     }
 
     private static boolean hasUnflushedChange(Object entity, EntityEntry entry, EventSource session) {
         var type = entry.getPersister();
         if (type.hasCascades()) {
-            // The query of a refresh also overwrites the associated entities that it joins.
             return session.isDirty();
         }
         return entry.getStatus() != Status.MANAGED

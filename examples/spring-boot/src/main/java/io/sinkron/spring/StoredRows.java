@@ -32,6 +32,7 @@ import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.metamodel.mapping.BasicValuedModelPart;
 import org.hibernate.metamodel.mapping.EntityAssociationMapping;
+import org.hibernate.metamodel.mapping.EntityDiscriminatorMapping;
 import org.hibernate.metamodel.mapping.ForeignKeyDescriptor;
 import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.persister.entity.EntityPersister;
@@ -67,6 +68,8 @@ final class StoredRows implements AutoCloseable {
                 return Stream.of(this);
             }
             return IntStream.range(0, parts.getSubtypes().length)
+                    .filter(i ->
+                            !parts.getPropertyNames()[i].equals(EntityDiscriminatorMapping.DISCRIMINATOR_ROLE_NAME))
                     .mapToObj(i -> new Attribute(
                             path + "." + parts.getPropertyNames()[i],
                             parts.getSubtypes()[i],

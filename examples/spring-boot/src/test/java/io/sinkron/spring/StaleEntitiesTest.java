@@ -13,6 +13,7 @@ import jakarta.persistence.AttributeConverter;
 import jakarta.persistence.CascadeType;
 import jakarta.persistence.Column;
 import jakarta.persistence.Convert;
+import jakarta.persistence.DiscriminatorColumn;
 import jakarta.persistence.ElementCollection;
 import jakarta.persistence.Embeddable;
 import jakarta.persistence.Embedded;
@@ -62,10 +63,13 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.hibernate.Hibernate;
 import org.hibernate.Session;
+import org.hibernate.annotations.DynamicUpdate;
 import org.hibernate.annotations.JdbcTypeCode;
 import org.hibernate.annotations.NotFound;
 import org.hibernate.annotations.NotFoundAction;
 import org.hibernate.annotations.OptimisticLock;
+import org.hibernate.annotations.OptimisticLockType;
+import org.hibernate.annotations.OptimisticLocking;
 import org.hibernate.annotations.SQLRestriction;
 import org.hibernate.resource.jdbc.spi.StatementInspector;
 import org.hibernate.type.SqlTypes;
@@ -198,6 +202,54 @@ class StaleEntitiesTest {
 
         @OneToOne(fetch = FetchType.LAZY)
         Box box;
+    }
+
+    @Entity(name = "parcel")
+    static class Parcel {
+        @Id
+        long id;
+
+        long scans;
+
+        @OneToOne(mappedBy = "parcel", cascade = CascadeType.ALL, orphanRemoval = true)
+        Sticker sticker;
+
+        @Embedded
+        Wrapping wrapping = new Wrapping();
+    }
+
+    @Entity(name = "sticker")
+    static class Sticker {
+        @Id
+        long id;
+
+        @OneToOne
+        Parcel parcel;
+
+        @Embedded
+        Shipping shipping = new Shipping();
+    }
+
+    @Embeddable
+    @DiscriminatorColumn(name = "wrapping_kind")
+    static class Wrapping {
+        String paper = "brown";
+    }
+
+    @Embeddable
+    static class GiftWrapping extends Wrapping {
+        @ManyToOne
+        Wallet giver;
+    }
+
+    @Entity(name = "booking")
+    @DynamicUpdate
+    @OptimisticLocking(type = OptimisticLockType.DIRTY)
+    static class Booking {
+        @Id
+        long id;
+
+        String status = "new";
     }
 
     @Entity(name = "playlist")
@@ -463,6 +515,11 @@ class StaleEntitiesTest {
                         Playlist.class,
                         Track.class,
                         Profile.class,
+                        Parcel.class,
+                        Sticker.class,
+                        Wrapping.class,
+                        GiftWrapping.class,
+                        Booking.class,
                         Customer.class,
                         Branch.class,
                         Invoice.class,
@@ -715,6 +772,83 @@ class StaleEntitiesTest {
     }
 
     @Test
+    void aCallersChangeOfAnElementThatWasReplacedIsNotLost() {
+        inTransaction(() -> wallet().history.add(audit()));
+        assertThrows(
+                OptimisticLockingFailureException.class,
+                () -> inTransaction(() -> {
+                    Audit audit = wallet().history.getFirst();
+                    previousHolder(wallet -> wallet.cents++);
+                    locked.run(id, () -> audit.seen = audit.seen.plusDays(1));
+                }));
+    }
+
+    private Parcel parcel() {
+        return database.find(Parcel.class, id);
+    }
+
+    private void storeParcel() {
+        Parcel parcel = new Parcel();
+        parcel.id = id;
+        inTransaction(() -> database.persist(parcel));
+    }
+
+    private void addSticker() {
+        Parcel parcel = parcel();
+        parcel.sticker = new Sticker();
+        parcel.sticker.id = id;
+        parcel.sticker.parcel = parcel;
+    }
+
+    @Test
+    void anEmbeddableWithSubclassesIsCompared() {
+        storeParcel();
+        inTransaction(() -> {
+            Parcel early = parcel();
+            previousHolder(_ -> parcel().wrapping.paper = "red");
+            locked.run(id, () -> early.scans++);
+        });
+        assertEquals("red", parcel().wrapping.paper);
+    }
+
+    @Test
+    void aRefreshDiscardsNoChangeOfAnInverseOneToOne() {
+        storeParcel();
+        for (boolean isAdded : List.of(true, false)) {
+            inTransaction(() -> {
+                if (isAdded) {
+                    addSticker();
+                } else {
+                    parcel().sticker = null;
+                }
+                previousHolder(_ -> parcel().scans++);
+                locked.run(id, () -> {});
+            });
+            assertEquals(isAdded, database.find(Sticker.class, id) != null);
+        }
+    }
+
+    @Test
+    void aCallersChangeOfAChildsEmbeddableThatWasReplacedIsNotLost() {
+        storeParcel();
+        inTransaction(this::addSticker);
+        assertThrows(
+                OptimisticLockingFailureException.class,
+                () -> inTransaction(() -> {
+                    Shipping shipping = parcel().sticker.shipping;
+                    previousHolder(_ -> parcel().scans++);
+                    locked.run(id, () -> shipping.parcels++);
+                }));
+        inTransaction(() -> {
+            Parcel early = parcel();
+            List<String> untouched = wallet().tags;
+            previousHolder(_ -> parcel().scans++);
+            locked.run(id, () -> untouched.add("parcels: " + ++early.sticker.shipping.parcels));
+        });
+        assertEquals(2, parcel().sticker.shipping.parcels);
+    }
+
+    @Test
     void aHiddenRowOrAMappingThatCannotBeQueriedIsNoConflict() {
         inTransaction(() -> {
             Seat seat = new Seat();
@@ -898,6 +1032,22 @@ class StaleEntitiesTest {
                     checked.status = "shipped";
                 }));
         assertEquals("cancelled", database.find(Purchase.class, id).status);
+    }
+
+    @Test
+    void aLockDoesNotDefeatOptimisticLockingWithoutAVersion() {
+        Booking first = new Booking();
+        first.id = id;
+        inTransaction(() -> database.persist(first));
+        assertThrows(
+                OptimisticLockingFailureException.class,
+                () -> inTransaction(() -> {
+                    Booking checked = database.find(Booking.class, id);
+                    previousHolder(_ -> database.find(Booking.class, id).status = "cancelled");
+                    locked.run(id, () -> {});
+                    checked.status = "shipped";
+                }));
+        assertEquals("cancelled", database.find(Booking.class, id).status);
     }
 
     @Test
