@@ -18,10 +18,10 @@ import org.springframework.core.ParameterizedTypeReference;
  *
  * <p>The codecs write as the mapper does, and also read the JSON of Jackson 2. They therefore accept an enum constant's
  * name and Jackson 2's name for a property, read a missing or null primitive as zero, set final fields, fill a
- * collection that has only a getter, and prefer a default constructor unless a property has no setter. Two forms
+ * collection that has only a getter, and prefer a default constructor unless a property has no setter. Three forms
  * are ambiguous, and are read as Jackson 2 meant them only with {@code spring.jackson.use-jackson2-defaults=true}: a
- * {@code Month} that was written as a number, and a constant's name that is the {@code toString()} of another constant.
- * Thread-safe.
+ * {@code Month} that was written as a number, a constant's name that is the {@code toString()} of another constant, and
+ * a getter's collection that isn't kept in a non-transient field of the getter's type. Thread-safe.
  */
 @NullMarked
 public interface Codecs {

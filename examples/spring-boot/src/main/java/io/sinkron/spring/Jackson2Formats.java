@@ -267,6 +267,8 @@ final class Jackson2Formats {
         private static boolean replace(Object kept, @Nullable Object value) {
             try {
                 if (kept instanceof Collection<?> elements && value instanceof Collection<?> read) {
+                    // This fails for a view such as a map's keys, which would allow clear().
+                    ((Collection<Object>) elements).addAll(read);
                     elements.clear();
                     ((Collection<Object>) elements).addAll(read);
                 } else if (kept instanceof Map<?, ?> entries && value instanceof Map<?, ?> read) {

@@ -16,6 +16,7 @@ import java.lang.reflect.Type;
 import java.nio.charset.StandardCharsets;
 import java.time.Month;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -206,6 +207,25 @@ class CodecsTest {
             byte[] json = codec.encode(value);
             assertArrayEquals(json, codec.encode(codec.decode(json)), value::toString);
         }
+    }
+
+    /** Offers a view of its map, beside a set that is no property. */
+    @JsonPropertyOrder({"pieces", "products"})
+    public static class Stock {
+        public Map<String, Integer> pieces = new HashMap<>();
+        private final Set<String> changed = new HashSet<>();
+
+        public Set<String> getProducts() {
+            return changed.isEmpty() ? pieces.keySet() : changed;
+        }
+    }
+
+    @Test
+    void aViewThatCannotBeFilledIsNotEmptied() throws Exception {
+        Codec<Stock> codec = new JacksonCodecs(new DefaultListableBeanFactory()).json(Stock.class);
+        Stock stock = new Stock();
+        stock.pieces.put("tea", 2);
+        assertEquals(stock.pieces, codec.decode(codec.encode(stock)).pieces);
     }
 
     /** Its getter has another type than its final field, so it needs the changelog's annotation. */
