@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  * it safe to send that message again. A transaction that writes to the outbox never throws this exception.
  *
  * <p>A listener or a job gets this exception from a transaction on another thread, as in a {@code Mono}. Don't send the
- * messages yourself there. If the method fails with this exception, or with one that it has caused, the starter sends
- * them before any retry.
+ * messages yourself there, but let the method fail. If its failure is this exception or is caused by it, the starter
+ * sends them before any retry. After any other failure it sends them in the background, unless {@link #unsent} has been
+ * called. It can't tell for whom a thread works, so this applies to every transaction that sent during the failed run.
  */
 @NullMarked
 public final class UnsentMessagesException extends RuntimeException {
@@ -29,6 +30,9 @@ public final class UnsentMessagesException extends RuntimeException {
 
     /** Sends the messages again, as part of the listener or job on the calling thread. */
     transient @Nullable Runnable resend;
+
+    /** Whether someone has asked for the messages, and so is expected to send them. */
+    transient volatile boolean wasRead;
 
     /**
      * A message that the cluster has not confirmed.
@@ -50,6 +54,7 @@ public final class UnsentMessagesException extends RuntimeException {
 
     /** {@return the messages in the order of their sends; empty if this exception was serialized} */
     public List<Unsent> unsent() {
+        wasRead = true;
         return unsent == null ? List.of() : unsent;
     }
 }

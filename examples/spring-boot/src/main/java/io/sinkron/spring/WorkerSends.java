@@ -5,9 +5,11 @@ import io.sinkron.runtime.SystemPlatform;
 import io.sinkron.spring.support.Futures;
 import java.lang.ScopedValue.CallableOp;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.NullMarked;
@@ -21,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 @NullMarked
 final class WorkerSends implements AutoCloseable {
     private static final ScopedValue<WorkerSends> CURRENT = ScopedValue.newInstance();
+
+    /** Has a future for each present run, which completes if its method fails. */
+    private static final Set<CompletableFuture<Boolean>> FAILURES = ConcurrentHashMap.newKeySet();
 
     private final Thread thread = Thread.currentThread();
     private final Observation observation;
@@ -39,11 +44,16 @@ final class WorkerSends implements AutoCloseable {
         }
         try (WorkerSends sends = new WorkerSends(observation)) {
             return ScopedValue.where(CURRENT, sends).<T, X>call(() -> {
+                CompletableFuture<Boolean> failure = new CompletableFuture<>();
+                FAILURES.add(failure);
                 try {
                     return method.call();
                 } catch (Throwable failed) {
                     resend(failed, new HashSet<>());
+                    failure.complete(true);
                     throw failed;
+                } finally {
+                    FAILURES.remove(failure);
                 }
             });
         }
@@ -58,6 +68,16 @@ final class WorkerSends implements AutoCloseable {
             resend(failure.getCause(), seen);
             Stream.of(failure.getSuppressed()).forEach(other -> resend(other, seen));
         }
+    }
+
+    /** Returns a future for each present run, which completes if that run's method fails. */
+    static List<CompletableFuture<Boolean>> failures() {
+        return List.copyOf(FAILURES);
+    }
+
+    /** Starts a thread that may call the application's observation handlers, which the library's threads must not. */
+    static void startThread(Runnable task) {
+        SystemPlatform.shared().start(new Thread(task, "sinkron-late-messages"));
     }
 
     static Optional<WorkerSends> current() {
@@ -75,17 +95,14 @@ final class WorkerSends implements AutoCloseable {
     }
 
     /**
-     * Adds messages after the earlier ones, and sends them on a new thread, in the run's trace. That thread calls the
-     * application's observation handlers, so it must not be one that the library shares.
+     * Adds messages after the earlier ones, and sends them on a new thread, in the run's trace.
      *
      * @return a future that completes when these messages are sent or given up
      */
     CompletableFuture<Boolean> continueWith(CommittedSends more, Consumer<CommittedSends> sender) {
         CommittedSends all = late == null ? more : late.addAll(more);
         late = all;
-        sent = sent.whenCompleteAsync(
-                (_, _) -> observation.scoped(() -> sender.accept(all)),
-                task -> SystemPlatform.shared().start(new Thread(task, "sinkron-late-messages")));
+        sent = sent.whenCompleteAsync((_, _) -> observation.scoped(() -> sender.accept(all)), WorkerSends::startThread);
         return sent;
     }
 

@@ -25,15 +25,19 @@ import io.sinkron.queue.QueueSettings;
 import io.sinkron.transport.inmemory.TestCluster;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Phaser;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -45,6 +49,7 @@ import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.support.TransactionTemplate;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -74,7 +79,7 @@ class LateMessagesTest {
         inTransaction(() -> sender.send("orders", value));
     }
 
-    private CompletableFuture<?> inThread(Runnable work) {
+    private static CompletableFuture<?> inThread(Runnable work) {
         return CompletableFuture.runAsync(work, task -> new Thread(task).start());
     }
 
@@ -312,6 +317,80 @@ class LateMessagesTest {
                 1,
                 logs.with("WARN", "2 unsent messages, the first for the queue 'orders'")
                         .size());
+    }
+
+    /** Commits twice in parallel, so that its failure carries only one of the two exceptions. */
+    static class ParallelWorkers {
+        static volatile Consumer<String> work;
+
+        @QueueListener("reactive")
+        public Mono<Void> merge(String task) {
+            return Flux.just("second", "third")
+                    .flatMap(value ->
+                            Mono.fromRunnable(() -> work.accept(value)).subscribeOn(Schedulers.boundedElastic()))
+                    .then();
+        }
+
+        @QueueListener("blocking")
+        public void join(String task) {
+            CompletableFuture.allOf(inThread(() -> work.accept("second")), inThread(() -> work.accept("third")))
+                    .join();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"reactive", "blocking"})
+    void aListenerLosesNoMessageOfItsParallelTransactions(String queue) {
+        usePatience(Duration.ofMillis(300));
+        fillQueue();
+        Set<String> done = ConcurrentHashMap.newKeySet();
+        Phaser both = new Phaser(2);
+        ParallelWorkers.work = value -> {
+            if (done.add(value)) {
+                inTransaction(() -> {
+                    sender.send("orders", value);
+                    both.arriveAndAwaitAdvance();
+                });
+            }
+        };
+        try (var _ = Apps.start(client, ParallelWorkers.class)) {
+            sender.send(queue, "task");
+            Apps.await(
+                    "both threads have given up",
+                    () -> logs.with("ERROR", "has committed").size() == 2);
+            orders.configure(QueueSettings.defaults());
+            Apps.await("all are stored", () -> orders.stats().ready() == 3);
+        }
+        assertEquals(
+                List.of("first", "second", "third"),
+                orders.receive(100, Duration.ZERO).stream()
+                        .map(Delivery::value)
+                        .sorted()
+                        .toList());
+    }
+
+    @Test
+    void aFailedJobLeavesTheMessagesAloneThatACallerHasAskedFor() {
+        usePatience(Duration.ofMillis(300));
+        fillQueue();
+        Workers.work = () -> {
+            inThread(() -> {
+                        assertEquals(
+                                1,
+                                assertThrows(UnsentMessagesException.class, () -> commit("kept"))
+                                        .unsent()
+                                        .size());
+                        assertThrows(UnsentMessagesException.class, () -> commit("dropped"));
+                    })
+                    .join();
+            orders.configure(QueueSettings.defaults());
+            throw new IllegalStateException("the job's own failure");
+        };
+        try (var workers = Apps.start(client, Workers.class)) {
+            assertThrows(CompletionException.class, startWork(false, workers)::join);
+            Apps.await("a message is taken over", () -> orders.stats().ready() > 1);
+        }
+        assertStored(List.of("first", "dropped"));
     }
 
     /** Runs a job whose first transaction leaves a message for the full queue. */
