@@ -1,10 +1,9 @@
 package io.sinkron.machine.raft;
 
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
-import java.util.stream.IntStream;
 import static io.sinkron.machine.raft.RaftScenario.entries;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -25,6 +24,7 @@ import io.sinkron.spi.MemorySnapshot;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -380,10 +380,12 @@ class SnapshotTest {
                 .mapToObj(i -> piece(1, 9, 1, state, 1_000 * i, 1_000 * (i + 1)))
                 .toList();
         SnapshotAssembly assembly = new SnapshotAssembly(1, RaftScenario.id(1), pieces.getFirst());
-        pieces.subList(0, 16).forEach(piece -> assertEquals(1, assembly.add(piece).size()));
+        pieces.subList(0, 16)
+                .forEach(piece -> assertEquals(1, assembly.add(piece).size()));
         assertEquals(List.of(), assembly.add(pieces.getLast()));
         assembly.written(1_000);
-        assertInstanceOf(SnapshotStep.Finish.class, assembly.add(pieces.getLast()).getLast());
+        assertInstanceOf(
+                SnapshotStep.Finish.class, assembly.add(pieces.getLast()).getLast());
     }
 
     @Test

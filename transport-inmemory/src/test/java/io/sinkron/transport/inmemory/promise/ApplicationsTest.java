@@ -40,7 +40,16 @@ class ApplicationsTest {
     @Test
     @Tag("slow")
     void seedsWithRareSituationsKeepAllPromises() {
-        LongStream.of(4_100_508, 4_101_399, 4_101_927, 4_701_145, 27_000_449, 2_812_052, 2_812_411, 2_812_549, 27_011_004_190_107L)
+        LongStream.of(
+                        4_100_508,
+                        4_101_399,
+                        4_101_927,
+                        4_701_145,
+                        27_000_449,
+                        2_812_052,
+                        2_812_411,
+                        2_812_549,
+                        27_011_004_190_107L)
                 .forEach(ApplicationsTest::run);
     }
 
