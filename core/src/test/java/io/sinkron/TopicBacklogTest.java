@@ -13,6 +13,9 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -99,6 +102,26 @@ class TopicBacklogTest {
             assertThrows(QueueFullException.class, () -> queue(node, "mail").send(new byte[1]));
             take(queue(node, "mail"), count);
             assertEquals(count, queue(node, "mail").stats().enqueued());
+        }
+    }
+
+    /** The chained topic has no consumer, so its own copy must not keep the others from leaving. */
+    @Test
+    void copiesForManyQueuesStayNearTheLimit() throws Exception {
+        try (Sinkron node = start(1 << 20)) {
+            node.queues().bind("placed", "archived");
+            List<String> targets =
+                    IntStream.range(0, 30).mapToObj(i -> "tenant-" + i).toList();
+            targets.forEach(target -> node.queues().bind(target.endsWith("0") ? "archived" : "placed", target));
+            queue(node, "placed").send(new byte[200_000]);
+            for (int round = 0; round < 30; round++) {
+                Thread.sleep(100);
+                long bytes = node.cluster().status().state().backlog().bytes();
+                assertTrue(bytes < (2 << 20) + 400_000, bytes + " bytes");
+            }
+            CountDownLatch handled = new CountDownLatch(targets.size());
+            targets.forEach(target -> queue(node, target).subscribe(_ -> handled.countDown()));
+            assertTrue(handled.await(WAIT.toSeconds(), TimeUnit.SECONDS), handled::toString);
         }
     }
 }

@@ -31,8 +31,11 @@ import java.util.TreeMap;
  * such claims are kept one by one.
  *
  * <p><b>Moves</b> are stored in a full state too, from level 2 on, because their source then frees as much. Until it
- * has, the messages exist twice; further moves are refused while that takes more than a small part of the budget. The
- * same holds for a topic's copies while their queue is nearly empty, because nothing else could empty the topic.
+ * has, the messages exist twice; further moves are refused while that takes more than a small part of the budget.
+ *
+ * <p><b>Copies</b> are stored in a full state if their queue is nearly empty, because nothing else could empty the topic.
+ * They free nothing until the last one has left, so this ends once the state exceeds a limit by such a small part, and
+ * the bound queues hold as much for their consumers.
  *
  * <p><b>The backlog</b> is the bodies and headers of all messages. From level 9 on it has a limit of its own, and the
  * budget {@linkplain #countBodies need not count it}. A queue is also refused early, once it holds {@value #SHARE} times
@@ -51,8 +54,8 @@ public final class QueueTables {
     /** The most visits to queues in one {@link #forgetExpired}. */
     private static final int FORGET_STEP = 64;
 
-    /** Moves may double one part in this many of a full budget, and at least {@link QueueOp#PAGE_BYTES}. */
-    private static final int DOUBLED_PART = 32;
+    /** Moves and copies may exceed a limit by one part in this many, and at least by {@link QueueOp#PAGE_BYTES}. */
+    private static final int EXCESS_PART = 32;
 
     /** How long doubled messages hold back other moves, because their source may have lost its owner. */
     private static final long DOUBLED_MILLIS = 1_000;
@@ -194,24 +197,43 @@ public final class QueueTables {
                     table, room, !isMove, table.messageBytes() - bytesBefore, sizes.backlog + table.backlogBytes());
         }
         long fullAt = full.map(StateFull::budgetBytes).orElse(0L);
-        boolean isExempt = fullAt > 0
-                && level >= FeatureLevel.V2
-                && (isMove || drainsTopic(table, op))
-                && mayDouble(nowMillis, fullAt);
+        boolean doubles = fullAt > 0 && level >= FeatureLevel.V2 && isMove && mayDouble(nowMillis, fullAt);
+        boolean drains = op instanceof QueueOp.Enqueue && !isMove && drainsTopic(table, fullAt);
         long before = table.messageBytes(true);
-        QueueAnswer answer = table.apply(epoch, op, nowMillis, isExempt ? 0 : fullAt);
-        if (isExempt || op instanceof QueueOp.ForgetMoves || op instanceof QueueOp.ForgetCopies) {
+        QueueAnswer answer = table.apply(epoch, op, nowMillis, doubles || drains ? 0 : fullAt);
+        if (doubles || op instanceof QueueOp.ForgetMoves) {
             doubledBytes = Math.max(0, doubledBytes + table.messageBytes(true) - before);
-            doubledMillis = isExempt ? nowMillis : doubledMillis;
+            doubledMillis = doubles ? nowMillis : doubledMillis;
         }
         return answer instanceof StateFull ? full.orElseThrow() : answer;
     }
 
-    /** Copies look like a plain send. A caller's send is usually refused before it gets into the log. */
-    private boolean drainsTopic(QueueTable table, QueueOp op) {
-        return op instanceof QueueOp.Enqueue
-                && table.messageBytes(true) < NEARLY_EMPTY_BYTES
-                && bindings.all().values().stream().anyMatch(bound -> bound.contains(table.name()));
+    /**
+     * Whether a full state takes a plain send, because it may be of copies. A caller's send is usually refused before it
+     * gets into the log.
+     */
+    private boolean drainsTopic(QueueTable table, long fullAt) {
+        if (fullAt == 0
+                || table.messageBytes(true) >= NEARLY_EMPTY_BYTES
+                || bindings.all().values().stream().noneMatch(bound -> bound.contains(table.name()))) {
+            return false;
+        }
+        boolean isNearLimits = -room.freeBytes < allowedExcess(room.budgetBytes)
+                && sizes.backlog - room.backlogLimitBytes < allowedExcess(room.backlogLimitBytes);
+        return isNearLimits || consumableCopyBytes() < allowedExcess(fullAt);
+    }
+
+    private long consumableCopyBytes() {
+        return bindings.all().values().stream()
+                .flatMap(List::stream)
+                .distinct()
+                .filter(queue -> existing.containsKey(queue) && !bindings.isTopic(queue))
+                .mapToLong(queue -> existing.get(queue).messageBytes(true))
+                .sum();
+    }
+
+    private static long allowedExcess(long limitBytes) {
+        return Math.max(QueueOp.PAGE_BYTES, limitBytes / EXCESS_PART);
     }
 
     /** Whether a topic's messages may grow by their copies. They may take half of the room that its sends leave. */
@@ -228,15 +250,13 @@ public final class QueueTables {
 
     /** Returns the refusal that a transfer's enqueue would get now; empty if it may be stored. Changes nothing. */
     Optional<QueueAnswer> refusalOfTransfer(String queue, QueueOp.Enqueue op) {
-        QueueTable table = existing.get(queue);
-        if (table == null) {
-            return Optional.empty();
-        }
-        long fullAt = QueueTable.isMove(op) || drainsTopic(table, op)
-                ? 0
-                : refusal(queue, room).map(StateFull::budgetBytes).orElse(0L);
+        QueueTable table = table(queue);
+        long fullAt = refusal(table, room, true, 0, sizes.backlog)
+                .map(StateFull::budgetBytes)
+                .orElse(0L);
+        boolean isExempt = QueueTable.isMove(op) || drainsTopic(table, fullAt);
         // At the time 0, no deduplication id has expired, so no repeated move is refused.
-        return Optional.ofNullable(table.refusal(op, null, 0, fullAt));
+        return Optional.ofNullable(table.refusal(op, null, 0, isExempt ? 0 : fullAt));
     }
 
     /**
@@ -245,7 +265,7 @@ public final class QueueTables {
      */
     private Optional<StateFull> refusal(
             QueueTable table, Room present, boolean hasShare, long grownBytes, long backlogBytes) {
-        if (level < FeatureLevel.V9 || present.freeBytes == 0) {
+        if (level < FeatureLevel.V9 || present.freeBytes <= 0) {
             return present.refusal();
         } else if (hasShare && table.messageBytes() / SHARE > present.freeBytes - grownBytes) {
             return Optional.of(new StateFull(present.budgetBytes));
@@ -259,7 +279,7 @@ public final class QueueTables {
         if (nowMillis - doubledMillis >= DOUBLED_MILLIS) {
             doubledBytes = 0;
         }
-        return doubledBytes < Math.max(QueueOp.PAGE_BYTES, fullAt / DOUBLED_PART);
+        return doubledBytes < allowedExcess(fullAt);
     }
 
     /** Changes an existing queue outside of an operation. */
@@ -584,7 +604,7 @@ public final class QueueTables {
      * The room that the replicated state has for queues.
      *
      * @param budgetBytes the budget, as refusals name it
-     * @param freeBytes how much of it is left for messages
+     * @param freeBytes how much of it is left for messages; negative if the state exceeds it
      * @param backlogLimitBytes the most bytes of bodies and headers
      */
     public record Room(long budgetBytes, long freeBytes, long backlogLimitBytes) {

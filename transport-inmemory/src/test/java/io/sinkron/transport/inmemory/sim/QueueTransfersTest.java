@@ -18,6 +18,8 @@ import io.sinkron.transport.inmemory.sim.world.WorldObserver;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -106,6 +108,30 @@ class QueueTransfersTest implements WorldObserver {
         assertEquals(10, ready("target"));
     }
 
+    @Test
+    void copiesForManyIdleQueuesFillNeitherTheStateNorTheLog() {
+        three = new SimulatedNodes(Memory.REPLICATED, options -> options, this);
+        List<String> targets =
+                IntStream.range(0, 100).mapToObj(i -> "tenant-" + i).toList();
+        three.run(0, () -> {
+            for (String target : targets) {
+                queue(target).reconfigure(settings -> settings.maxBytes(1));
+                three.node(0).queues().bind("source", target);
+            }
+            queue("source").send(new byte[30_000]);
+        });
+        three.fillBudget();
+        long before = stateBytes();
+        three.run(0, () -> targets.forEach(target -> queue(target).reconfigure(settings -> settings.maxBytes(0))));
+        assertNoBodyIsLogged();
+        long grown = stateBytes() - before;
+        assertTrue(grown > 0 && grown < 1_200_000, grown + " bytes");
+    }
+
+    private long stateBytes() {
+        return three.call(0, () -> three.node(0).cluster().status().state().bytes());
+    }
+
     /** Imitates a write that a replica lacks: the store confirms messages that vanish at once. */
     private static QueueOp lost(QueueOp.Enqueue enqueue) {
         List<NewMessage> fleeting = enqueue.messages().stream()
@@ -143,6 +169,39 @@ class QueueTransfersTest implements WorldObserver {
     }
 
     @Test
+    void aRepeatedTransferEndsAlthoughItHasFilledItsTarget() {
+        three = new SimulatedNodes(Memory.EXTERNAL, SimulatedNodes::withExternalQueues);
+        three.run(0, () -> {
+            queue("target").reconfigure(settings -> settings.maxLength(2));
+            queue("source").send(BODY);
+            queue("source").send(BODY);
+        });
+        failAtTheRemoval(() -> {
+            transfer(false);
+            return true;
+        });
+        three.pass(ofSeconds(10));
+        assertEquals(2, ready("target"));
+        assertEquals(0, three.call(0, () -> queue("source").stats().leaving()));
+    }
+
+    /** Makes a call, during which the store is briefly away when a source is to forget the messages that have left. */
+    private <T> T failAtTheRemoval(Supplier<T> call) {
+        AtomicBoolean hasFailed = new AtomicBoolean();
+        three.store().queueRulesOf(FeatureLevel.HIGHEST, operation -> {
+            if (operation instanceof QueueOp.ForgetMoves && !hasFailed.getAndSet(true)) {
+                three.store().away(true);
+            }
+            return operation;
+        });
+        var begun = three.begin(0, call::get);
+        three.until(hasFailed::get);
+        three.pass(ofMillis(200));
+        three.store().away(false);
+        return three.await(begun);
+    }
+
+    @Test
     void whatAPurgeHasDiscardedIsNotTransferredAfterTheExternalStoreFails() {
         three = new SimulatedNodes(Memory.EXTERNAL, SimulatedNodes::withExternalQueues);
         three.run(0, () -> {
@@ -153,18 +212,7 @@ class QueueTransfersTest implements WorldObserver {
             queue("source").receive(1, ofSeconds(1)).getFirst().reject("broken");
         });
         three.pass(ofSeconds(3));
-        AtomicBoolean hasFailed = new AtomicBoolean();
-        three.store().queueRulesOf(FeatureLevel.HIGHEST, operation -> {
-            if (operation instanceof QueueOp.ForgetMoves && !hasFailed.getAndSet(true)) {
-                three.store().away(true);
-            }
-            return operation;
-        });
-        var purged = three.begin(0, () -> three.node(0).queues().purge("source"));
-        three.until(hasFailed::get);
-        three.pass(ofMillis(200));
-        three.store().away(false);
-        assertEquals(1L, (long) three.await(purged));
+        assertEquals(1L, (long) failAtTheRemoval(() -> three.node(0).queues().purge("source")));
         three.run(0, () -> queue("target").reconfigure(settings -> settings.maxLength(0)));
         three.pass(ofSeconds(30));
         assertEquals(1, ready("target"));
