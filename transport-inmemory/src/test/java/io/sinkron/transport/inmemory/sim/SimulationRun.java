@@ -250,12 +250,12 @@ final class SimulationRun {
     }
 
     /**
-     * Members that have moved can't find each other through a node that has lost its disk. The operator must supply
-     * their addresses (operations.md). Returns whether a member could find no other one with a log.
+     * Members that have moved can't find each other through a node that has lost its disk and has no vote yet. The
+     * operator must supply their addresses (operations.md). Returns whether a voter could find no other one.
      */
     private boolean introduceStrandedMembers() {
         List<SimulatedNode> members = nodes.stream()
-                .filter(node -> node.isUp() && raft.lastIndex(node.id()) > 0)
+                .filter(node -> node.isUp() && raft.isVoterWithLog(node.id()))
                 .toList();
         boolean wasNeeded = false;
         for (SimulatedNode node : members) {

@@ -22,6 +22,7 @@ import io.sinkron.transport.inmemory.sim.world.Marks;
 import io.sinkron.transport.inmemory.sim.world.Violation;
 import io.sinkron.transport.inmemory.sim.world.WorldObserver;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -30,6 +31,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Checks the safety of Raft from outside (Ongaro 2014, figure 3.2, and known bugs of implementations). Keeps the
@@ -139,6 +141,19 @@ public final class RaftInvariants implements WorldObserver {
                 .map(shadow -> shadow.memory.configuration())
                 .toList();
         return !known.isEmpty() && known.stream().noneMatch(group -> ElectionHistory.isMajority(group, present));
+    }
+
+    /** Whether a running node has a log, and the longest log gives its present disk a vote. */
+    public boolean isVoterWithLog(NodeId node) {
+        Configuration latest = shadows.values().stream()
+                .map(shadow -> shadow.memory)
+                .max(Comparator.comparingLong(ShadowLog::lastIndex))
+                .orElseThrow()
+                .configuration();
+        long identity = shadows.get(node).memory.hardState().identity();
+        return lastIndex(node) > 0
+                && Stream.concat(latest.voters().stream(), latest.outgoing().stream())
+                        .anyMatch(voter -> voter.id().equals(node) && voter.hasDisk(identity));
     }
 
     /** Returns the last index in a running node's log. */
@@ -377,6 +392,28 @@ public final class RaftInvariants implements WorldObserver {
      * first observed at a follower that may lack that configuration. Then the configuration of any node is accepted.
      */
     private void onMajority(NodeId node, long index, boolean isLeader) {
+        Set<Server> holders = holdersOf(index);
+        Configuration inForce = shadows.get(node).memory.configuration();
+        long since = shadows.get(node).memory.configurationIndex();
+        // Once both halves have a joint configuration, the leader uses the next one, which may wait in its batch.
+        boolean isHeldByNewHalf = inForce.isJoint()
+                && since < index
+                && ElectionHistory.isMajority(inForce, holdersOf(since))
+                && ElectionHistory.isMajority(inForce.left(), holders);
+        // A turn may first commit by the old configuration and then append the next one.
+        boolean isHeld = ElectionHistory.isMajority(inForce, holders)
+                || isHeldByNewHalf
+                || since > index && ElectionHistory.isMajority(shadows.get(node).atLastTurn, holders)
+                || !isLeader
+                        && shadows.values().stream()
+                                .anyMatch(shadow -> ElectionHistory.isMajority(shadow.memory.configuration(), holders));
+        Violation.check(
+                isHeld,
+                "R9 a committed entry is durable on a majority of each half",
+                node + " commits index " + index + ", durable on " + holders + " in " + inForce);
+    }
+
+    private Set<Server> holdersOf(long index) {
         Set<Server> holders = new HashSet<>();
         shadows.forEach((id, shadow) -> {
             if (shadow.durable.agrees(index, committedHash(index))) {
@@ -389,18 +426,7 @@ public final class RaftInvariants implements WorldObserver {
                 holders.add(server);
             }
         });
-        Configuration inForce = shadows.get(node).memory.configuration();
-        // A turn may first commit by the old configuration and then append the next one.
-        boolean isHeld = ElectionHistory.isMajority(inForce, holders)
-                || shadows.get(node).memory.configurationIndex() > index
-                        && ElectionHistory.isMajority(shadows.get(node).atLastTurn, holders)
-                || !isLeader
-                        && shadows.values().stream()
-                                .anyMatch(shadow -> ElectionHistory.isMajority(shadow.memory.configuration(), holders));
-        Violation.check(
-                isHeld,
-                "R9 a committed entry is durable on a majority of each half",
-                node + " commits index " + index + ", durable on " + holders + " in " + inForce);
+        return holders;
     }
 
     private void sampleState(NodeId node, Node machine) {
