@@ -52,7 +52,8 @@ final class ReplacedValues implements SessionEventListener {
     private static IdentityHashMap<Object, Type> valuesOf(List<Object> entities, EventSource session) {
         var types = new IdentityHashMap<Object, Type>();
         for (Object entity : entities) {
-            if (session.getPersistenceContextInternal().getEntry(entity) instanceof EntityEntry entry) {
+            EntityEntry entry = session.getPersistenceContextInternal().getEntry(entity);
+            if (entry != null) {
                 Object[] values = entry.getPersister().getValues(entity);
                 for (int i = 0; i < values.length; i++) {
                     types.put(values[i], entry.getPersister().getPropertyTypes()[i]);

@@ -18,16 +18,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * The committed messages that one run of a listener or job couldn't send in time. The run must wait for them, because a
  * retry would skip the committed work. It does so at its end: within its transaction, it would keep the connection and
- * the locks that the consumers of a full queue may need. Only the run's thread uses an instance.
+ * the locks that the consumers of a full queue may need. Only the run's thread changes an instance.
  */
 @NullMarked
 final class WorkerSends implements AutoCloseable {
     private static final ScopedValue<WorkerSends> CURRENT = ScopedValue.newInstance();
-
-    /** Has a future for each present run, which completes if its method fails. */
-    private static final Set<CompletableFuture<Boolean>> FAILURES = ConcurrentHashMap.newKeySet();
+    private static final Set<WorkerSends> RUNNING = ConcurrentHashMap.newKeySet();
 
     private final Thread thread = Thread.currentThread();
+    private final CompletableFuture<Boolean> hasFailed = new CompletableFuture<>();
     private final Observation observation;
     private @Nullable CommittedSends late;
     private CompletableFuture<Boolean> sent = CompletableFuture.completedFuture(true);
@@ -44,16 +43,15 @@ final class WorkerSends implements AutoCloseable {
         }
         try (WorkerSends sends = new WorkerSends(observation)) {
             return ScopedValue.where(CURRENT, sends).<T, X>call(() -> {
-                CompletableFuture<Boolean> failure = new CompletableFuture<>();
-                FAILURES.add(failure);
+                RUNNING.add(sends);
                 try {
                     return method.call();
                 } catch (Throwable failed) {
                     resend(failed, new HashSet<>());
-                    failure.complete(true);
+                    sends.hasFailed.complete(true);
                     throw failed;
                 } finally {
-                    FAILURES.remove(failure);
+                    RUNNING.remove(sends);
                 }
             });
         }
@@ -72,7 +70,7 @@ final class WorkerSends implements AutoCloseable {
 
     /** Returns a future for each present run, which completes if that run's method fails. */
     static List<CompletableFuture<Boolean>> failures() {
-        return List.copyOf(FAILURES);
+        return RUNNING.stream().map(run -> run.hasFailed).toList();
     }
 
     /** Starts a thread that may call the application's observation handlers, which the library's threads must not. */
