@@ -51,6 +51,7 @@ public final class FileLogStore implements LogStore {
     private SegmentWriter writer;
     private EntryReader reader;
     private volatile long snapshotIndex;
+    private volatile long lastSpaceBytes;
 
     private static final int SPARE_SEGMENTS = 3;
     private static final int STATE_PART = 4;
@@ -285,9 +286,10 @@ public final class FileLogStore implements LogStore {
     }
 
     private long spaceBytes(long usable) throws IOException {
-        return usable == Long.MAX_VALUE
+        lastSpaceBytes = usable == Long.MAX_VALUE
                 ? usable
                 : Math.max(0, disk.usedBytes() + usable - SPARE_SEGMENTS * (long) options.segmentBytes());
+        return lastSpaceBytes;
     }
 
     /** Returns the files with the bodies of waiting messages. For any thread. */
@@ -310,8 +312,14 @@ public final class FileLogStore implements LogStore {
         } catch (NoRoomException full) {
             position = BodyRef.LOST;
         }
-        return new SnapshotStep.Outcome.Filed(
-                position, spaceBytes(disk.usableBytes()), bodies.usedBytes(), bodyWriter.fileBytes());
+        long space;
+        try {
+            space = spaceBytes(disk.usableBytes());
+        } catch (IOException unmeasured) {
+            // Listing the directory needs a file handle, and a process may briefly have none.
+            space = lastSpaceBytes;
+        }
+        return new SnapshotStep.Outcome.Filed(position, space, bodies.usedBytes(), bodyWriter.fileBytes());
     }
 
     @Override

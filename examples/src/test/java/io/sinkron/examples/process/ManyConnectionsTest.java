@@ -151,9 +151,13 @@ class ManyConnectionsTest {
         try (RawConnection late = new RawConnection(port)) {
             late.send("GET /health/ready HTTP/1.1\r\nHost: localhost\r\n\r\n");
             server.awaitLine(line -> line.contains("Cannot accept HTTP connections"), PATIENCE);
-            connected
-                    .call("POST", "/queues/q/enqueue", "{'messages':[{'body':'x'}]}")
-                    .is(201);
+            // The node measures its directory every second, which needs a file too.
+            for (int i = 0; i < 10; i++) {
+                connected
+                        .call("POST", "/queues/q/enqueue", "{'messages':[{'body':'x'}]}")
+                        .is(201);
+                Thread.sleep(250);
+            }
             server.limitOpenFiles(OPEN_FILES);
             assertEquals(200, late.read().status());
         }
