@@ -51,6 +51,8 @@ public final class FileLogStore implements LogStore {
     private SegmentWriter writer;
     private EntryReader reader;
     private volatile long snapshotIndex;
+
+    /** The latest result of {@link #spaceBytes}, which stands in while the directory can't be measured. */
     private volatile long lastSpaceBytes;
 
     private static final int SPARE_SEGMENTS = 3;

@@ -34,8 +34,8 @@ import java.util.TreeMap;
  * has, the messages exist twice; further moves are refused while that takes more than a small part of the budget.
  *
  * <p><b>Copies</b> are stored in a full state if their queue is nearly empty, because nothing else could empty the topic.
- * They free nothing until the last one has left, so this ends once the state exceeds a limit by such a small part, and
- * the bound queues hold as much for their consumers.
+ * A message takes its room at the topic until its last copy has left. So copies are refused again if the state exceeds a
+ * limit by the {@linkplain #allowedExcess allowed excess}, and consumers could free that much from the bound queues.
  *
  * <p><b>The backlog</b> is the bodies and headers of all messages. From level 9 on it has a limit of its own, and the
  * budget {@linkplain #countBodies need not count it}. A queue is also refused early, once it holds {@value #SHARE} times
