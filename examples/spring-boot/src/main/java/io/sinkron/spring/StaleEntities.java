@@ -26,6 +26,7 @@ import org.hibernate.engine.spi.Status;
 import org.hibernate.event.spi.AbstractCollectionEvent;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.event.spi.EventType;
+import org.hibernate.event.spi.PreCollectionRemoveEvent;
 import org.hibernate.type.OneToOneType;
 import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
@@ -124,7 +125,7 @@ final class StaleEntities {
             return true;
         }
         List<Object> affected;
-        try (StoredRows rows = StoredRows.forReading(session)) {
+        try (StoredRows rows = new StoredRows(session)) {
             if (!differs(entry, () -> rows.hasChanged(entry) || rows.haveCollectionsChanged(entry))) {
                 return true;
             }
@@ -138,7 +139,9 @@ final class StaleEntities {
                 return false;
             }
         } catch (PersistenceException unreadable) {
-            if (session.isTransactionInProgress()) {
+            // Connector/J refuses every statement while the connection streams a result. It has no code for that.
+            if (session.isTransactionInProgress()
+                    && !String.valueOf(unreadable.getMessage()).contains("Streaming result set")) {
                 throw unreadable;
             }
             return false; // PostgreSQL, for example, reads large objects only in a transaction.
@@ -212,12 +215,15 @@ final class StaleEntities {
 
     /** Returns false, because true would make Hibernate skip the statement. */
     private static boolean checkRow(@Nullable Object entity) {
-        check(entity, (rows, entry) -> rows.hasChanged(entry));
+        check(entity, StoredRows::wouldOverwrite);
         return false;
     }
 
     private static void checkCollection(AbstractCollectionEvent event) {
-        check(event.getAffectedOwnerOrNull(), (rows, entry) -> rows.hasChanged(entry, event.getCollection(), true));
+        boolean isRemoved = event instanceof PreCollectionRemoveEvent;
+        check(
+                event.getAffectedOwnerOrNull(),
+                (rows, entry) -> rows.wouldOverwrite(entry, event.getCollection(), isRemoved));
     }
 
     private static void check(@Nullable Object entity, BiPredicate<StoredRows, EntityEntry> hasChanged) {
@@ -233,7 +239,7 @@ final class StaleEntities {
             if (entry == null) {
                 return;
             }
-            try (StoredRows rows = StoredRows.forWriting(session)) {
+            try (StoredRows rows = new StoredRows(session)) {
                 if (differs(entry, () -> hasChanged.test(rows, entry))) {
                     throw new OptimisticLockException("The entity " + entry.getEntityName() + " with the id "
                             + entry.getId() + " is older than its row, so writing it under the lock '"

@@ -16,6 +16,8 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Date;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -30,12 +32,9 @@ import org.hibernate.dialect.MySQLDialect;
 import org.hibernate.engine.spi.CollectionEntry;
 import org.hibernate.engine.spi.EntityEntry;
 import org.hibernate.event.spi.EventSource;
-import org.hibernate.metamodel.mapping.BasicValuedModelPart;
-import org.hibernate.metamodel.mapping.EntityAssociationMapping;
 import org.hibernate.metamodel.mapping.EntityDiscriminatorMapping;
-import org.hibernate.metamodel.mapping.ForeignKeyDescriptor;
 import org.hibernate.persister.collection.CollectionPersister;
-import org.hibernate.persister.entity.EntityPersister;
+import org.hibernate.query.SelectionQuery;
 import org.hibernate.type.BasicType;
 import org.hibernate.type.ComponentType;
 import org.hibernate.type.EntityType;
@@ -53,6 +52,9 @@ import org.springframework.util.SerializationUtils;
 final class StoredRows implements AutoCloseable {
     private final EventSource session;
     private final StatelessSession reader;
+
+    /** Ends each query. A comparison at the grant locks no row, because the entity may belong to another lock. */
+    private String lockClause = "";
 
     /** @param isCompared false if an update doesn't write the attribute, or if the entity's version covers it */
     private record Attribute(
@@ -79,9 +81,9 @@ final class StoredRows implements AutoCloseable {
         }
     }
 
-    private StoredRows(EventSource session, String suffix) {
+    StoredRows(EventSource session) {
         var own = session.getJdbcSessionContext().getStatementInspector();
-        UnaryOperator<String> inspector = sql -> Objects.requireNonNullElse(own.inspect(sql), sql) + suffix;
+        UnaryOperator<String> inspector = sql -> Objects.requireNonNullElse(own.inspect(sql), sql) + lockClause;
         this.session = session;
         this.reader = session.getFactory()
                 .withStatelessOptions()
@@ -89,16 +91,6 @@ final class StoredRows implements AutoCloseable {
                 .tenantIdentifier(session.getTenantIdentifierValue())
                 .statementInspector(inspector)
                 .openStatelessSession();
-    }
-
-    /** Locks no row, because the session's entities may belong to other locks. */
-    static StoredRows forReading(EventSource session) {
-        return new StoredRows(session, "");
-    }
-
-    /** Sees the latest commits even in an old snapshot of MySQL, which takes a locking read. */
-    static StoredRows forWriting(EventSource session) {
-        return new StoredRows(session, isMySql(session) ? " for update" : "");
     }
 
     /** Includes MariaDB. */
@@ -128,10 +120,43 @@ final class StoredRows implements AutoCloseable {
     }
 
     private List<Object[]> select(String columns, String from, Object id, String rest) {
+        return query(columns, from, id, rest).getResultList();
+    }
+
+    private SelectionQuery<Object[]> query(String columns, String from, Object id, String rest) {
         String query = "select " + columns + " from " + from + " where id(o) = :id " + rest;
-        return reader.createSelectionQuery(query, Object[].class)
-                .setParameter("id", id)
-                .getResultList();
+        return reader.createSelectionQuery(query, Object[].class).setParameter("id", id);
+    }
+
+    /** Compares a row that a flush is about to write. In an old snapshot of MySQL, only a locking read is current. */
+    boolean wouldOverwrite(EntityEntry entry) {
+        lockClause = isMySql(session) ? " for update" : "";
+        return hasChanged(entry);
+    }
+
+    /**
+     * Compares a collection that a flush is about to write or remove. MySQL's locking read also locks the gaps beside
+     * the collection's rows, into which other owners insert, so it is used only if the flush can overwrite something.
+     */
+    @SuppressWarnings("removal") // Hibernate 7 has no other way to the Type of an element
+    boolean wouldOverwrite(EntityEntry owner, @Nullable PersistentCollection<?> collection, boolean isRemoved) {
+        if (collection == null || !isComparable(collection)) {
+            return false;
+        }
+        CollectionPersister type = typeOf(collection, session);
+        boolean deletesAll = type.needsRemove()
+                && !collection.isSnapshotEmpty(collection.getStoredSnapshot())
+                && (isRemoved || collection.empty() || collection.needsRecreate(type));
+        if (type.isOneToMany() && !deletesAll) {
+            return false;
+        }
+        boolean replaces = deletesAll || (type.hasIndex() && collection.hasDeletes(type));
+        Iterator<?> entries = collection.entries(type);
+        for (int i = 0; !replaces && entries.hasNext(); i++) {
+            replaces = collection.needsUpdating(entries.next(), i, type.getElementType());
+        }
+        lockClause = replaces && isMySql(session) ? " lock in share mode" : "";
+        return hasChanged(owner, collection, true);
     }
 
     /** Whether the row is gone, or an update would overwrite a value that the session hasn't seen. */
@@ -144,58 +169,65 @@ final class StoredRows implements AutoCloseable {
                 .filter(each -> each.isCompared && !each.type.isCollectionType() && !each.type.isAnyType())
                 .toList();
         StringBuilder columns = new StringBuilder("0");
-        StringBuilder from = new StringBuilder(entry.getEntityName() + " o");
-        StringBuilder conditions = new StringBuilder();
-        for (int i = 0; i < written.size(); i++) {
-            String path = "o." + written.get(i).path;
-            if (!(entry.getPersister().findByPath(written.get(i).path) instanceof EntityAssociationMapping toOne)) {
-                columns.append(", " + path);
-            } else if (toOne.isFkOptimizationAllowed()
-                    && toOne.isReferenceToPrimaryKey()
-                    && toOne.getAssociatedEntityMappingType().getIdentifierMapping() instanceof BasicValuedModelPart) {
-                // Avoid a join, whose row a locking read would lock too.
-                columns.append(", id(" + path + ")");
+        Map<String, @Nullable Object> keys = new HashMap<>();
+        for (Attribute each : written) {
+            // The database compares a foreign key, which Hibernate can't select. A join would lock the other row too.
+            if (!(each.type instanceof EntityType target)) {
+                columns.append(", o." + each.path);
+            } else if (each.loaded == null) {
+                columns.append(", case when fk(o." + each.path + ") is null then 1 end");
             } else {
-                columns.append(", id(a" + i + ")");
-                from.append(" left join " + path + " a" + i);
-                if (written.get(i).loaded != null
-                        && toOne.getSideNature() == ForeignKeyDescriptor.Nature.KEY
-                        && canBeHidden(toOne.getAssociatedEntityMappingType().getEntityPersister())) {
-                    // The join gives null for a hidden row, just as for a cleared reference.
-                    conditions.append(" and fk(" + path + ") is not null");
-                }
+                String name = "key" + keys.size();
+                String test = target.isReferenceToPrimaryKey()
+                        ? "fk(o." + each.path + ") = :" + name
+                        : "exists (select 1 from o." + each.path + " a where id(a) = :" + name + ")";
+                columns.append(", case when " + test + " then 1 end");
+                keys.put(name, idOf(target, each.loaded));
             }
         }
-        List<Object[]> rows = select(columns.toString(), from.toString(), entry.getId(), conditions.toString());
+        var query = query(columns.toString(), entry.getEntityName() + " o", entry.getId(), "");
+        keys.forEach(query::setParameter);
+        List<Object[]> rows = query.getResultList();
         return rows.isEmpty()
                 || IntStream.range(0, written.size())
-                        .anyMatch(i -> !isSame(written.get(i).type, rows.getFirst()[i + 1], written.get(i).loaded));
+                        .anyMatch(i -> !isSame(entry, written.get(i), rows.getFirst()[i + 1]));
+    }
+
+    /** @param selected the attribute's value, or for a reference, null if its foreign key differs */
+    private boolean isSame(EntityEntry entry, Attribute attribute, @Nullable Object selected) {
+        if (!attribute.type.isEntityType()) {
+            return isSame(attribute.type, selected, attribute.loaded);
+        }
+        // A reference to a hidden or missing row may have been loaded as null.
+        String joined = entry.getEntityName() + " o join o." + attribute.path + " a";
+        return selected != null
+                || (attribute.loaded == null
+                        && select("id(a)", joined, entry.getId(), "").isEmpty());
     }
 
     boolean haveCollectionsChanged(EntityEntry entry) {
-        return collectionsOf(entry).anyMatch(collection -> hasChanged(entry, collection, false));
+        return collectionsOf(entry).anyMatch(each -> isComparable(each) && hasChanged(entry, each, false));
+    }
+
+    /** Whether a collection is loaded, and writes rows or foreign keys itself. It has none before its first flush. */
+    private boolean isComparable(PersistentCollection<?> collection) {
+        CollectionEntry known = session.getPersistenceContextInternal().getCollectionEntry(collection);
+        return collection.wasInitialized()
+                && collection.getRole() != null
+                && collection.getStoredSnapshot() != null
+                && (known == null || known.getLoadedPersister() != null)
+                && !typeOf(collection, session).isInverse()
+                && !typeOf(collection, session).isAffectedByEnabledFilters(session);
     }
 
     /**
-     * Whether a loaded collection that has a table or an index column of its own differs from the database.
+     * Whether a loaded collection differs from the database.
      *
-     * @param isFlushing whether the session may already have inserted the new children of a one-to-many collection
+     * @param isFlushing whether the session may already have updated the elements, or moved them to another parent
      */
     @SuppressWarnings("removal") // Hibernate 7 has no other way to the Type of an element
-    boolean hasChanged(EntityEntry owner, @Nullable PersistentCollection<?> collection, boolean isFlushing) {
-        if (collection == null || !collection.wasInitialized() || collection.getRole() == null) {
-            return false;
-        }
-        CollectionEntry known = session.getPersistenceContextInternal().getCollectionEntry(collection);
-        if (known != null && known.getLoadedPersister() == null) {
-            return false; // It has no rows before its first flush.
-        }
+    private boolean hasChanged(EntityEntry owner, PersistentCollection<?> collection, boolean isFlushing) {
         CollectionPersister type = typeOf(collection, session);
-        if (type.isInverse()
-                || (type.isOneToMany() && (isFlushing || !type.hasIndex()))
-                || type.isAffectedByEnabledFilters(session)) {
-            return false;
-        }
         Object snapshot = collection.getStoredSnapshot();
         boolean hasKeys = snapshot instanceof Map && type.hasIndex();
         boolean isOrdered = !hasKeys && type.hasIndex();
@@ -224,7 +256,7 @@ final class StoredRows implements AutoCloseable {
                     .orElse(-1);
             if (match >= 0) {
                 rows.remove(match);
-            } else if (!(isFlushing && isHiddenByOwnUpdate(element, loaded))) {
+            } else if (!(isFlushing && (type.isOneToMany() || isHiddenByOwnUpdate(element, loaded)))) {
                 return true;
             }
         }
@@ -294,12 +326,8 @@ final class StoredRows implements AutoCloseable {
     private boolean isHidden(EntityType target, @Nullable Object id) {
         var type = target.getAssociatedEntityPersister(session.getFactory());
         return id != null
-                && canBeHidden(type)
+                && (type.hasWhereRestrictions() || type.getSoftDeleteMapping() != null)
                 && select("0", type.getEntityName() + " o", id, "").isEmpty();
-    }
-
-    private static boolean canBeHidden(EntityPersister type) {
-        return type.hasWhereRestrictions() || type.getSoftDeleteMapping() != null;
     }
 
     /** The later tests are for converted, serialized and JSON values, whose classes may lack {@code equals}. */

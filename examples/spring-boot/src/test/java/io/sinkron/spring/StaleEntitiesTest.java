@@ -261,6 +261,10 @@ class StaleEntitiesTest {
         @JoinColumn(name = "playlist")
         @OrderColumn
         List<Track> tracks = new ArrayList<>();
+
+        @OneToMany(cascade = CascadeType.ALL, orphanRemoval = true)
+        @JoinColumn(name = "suggested_for")
+        List<Track> suggestions = new ArrayList<>();
     }
 
     @Entity(name = "track")
@@ -329,6 +333,9 @@ class StaleEntitiesTest {
         @Id
         long id;
 
+        @Column(unique = true)
+        String code = UUID.randomUUID().toString();
+
         boolean gone = true;
     }
 
@@ -359,6 +366,11 @@ class StaleEntitiesTest {
 
         @ManyToOne(fetch = FetchType.LAZY)
         Branch branch;
+
+        @ManyToOne
+        @JoinColumn(referencedColumnName = "code")
+        @NotFound(action = NotFoundAction.IGNORE)
+        Customer referrer;
 
         @Embedded
         Shipping shipping = new Shipping();
@@ -427,6 +439,20 @@ class StaleEntitiesTest {
         long place;
     }
 
+    @Entity(name = "usher")
+    static class Usher {
+        @Id
+        @JdbcTypeCode(SqlTypes.VARCHAR)
+        UUID id = UUID.randomUUID();
+    }
+
+    @Entity(name = "badge")
+    static class Badge {
+        @Id
+        @OneToOne
+        Usher usher;
+    }
+
     /** Has the rarer kinds of mappings. */
     @Entity(name = "box")
     static class Box extends Seat {
@@ -446,6 +472,12 @@ class StaleEntitiesTest {
 
         @ManyToOne
         Ticket ticket;
+
+        @ManyToOne(fetch = FetchType.LAZY)
+        Usher usher;
+
+        @ManyToOne
+        Badge badge;
 
         @OneToOne
         Wallet payer;
@@ -510,6 +542,8 @@ class StaleEntitiesTest {
                         Item.class,
                         Ticket.class,
                         Seat.class,
+                        Usher.class,
+                        Badge.class,
                         Box.class,
                         Purchase.class,
                         Playlist.class,
@@ -571,7 +605,7 @@ class StaleEntitiesTest {
         return template;
     }
 
-    private void inTransaction(Runnable work) {
+    void inTransaction(Runnable work) {
         transaction(TransactionDefinition.ISOLATION_READ_COMMITTED).executeWithoutResult(status -> work.run());
     }
 
@@ -910,7 +944,7 @@ class StaleEntitiesTest {
         }));
     }
 
-    private Customer visibleCustomer(long key) {
+    Customer visibleCustomer(long key) {
         Customer customer = new Customer();
         customer.id = key;
         customer.gone = false;
@@ -927,6 +961,7 @@ class StaleEntitiesTest {
             created.id = id;
             created.customer = visibleCustomer(id);
             created.agent = created.customer;
+            created.referrer = created.customer;
             created.shipping.recipient = created.customer;
             created.branch = new Branch();
             created.branch.hall = id;
@@ -946,6 +981,7 @@ class StaleEntitiesTest {
                 each -> each.customer = null,
                 each -> each.agent = null,
                 each -> each.shipping.recipient = null,
+                each -> each.referrer = null,
                 each -> each.branch = null);
         for (Consumer<Invoice> clear : clearings) {
             inRequest(() -> {
@@ -957,7 +993,7 @@ class StaleEntitiesTest {
         inTransaction(() -> hide.accept(false));
         Invoice stored = invoice.get();
         assertEquals(2 + clearings.size(), stored.cents);
-        assertTrue(Stream.of(stored.customer, stored.agent, stored.shipping.recipient, stored.branch)
+        assertTrue(Stream.of(stored.customer, stored.agent, stored.shipping.recipient, stored.referrer, stored.branch)
                 .allMatch(Objects::isNull));
     }
 
@@ -1016,6 +1052,56 @@ class StaleEntitiesTest {
                 }));
         inTransaction(
                 () -> assertEquals(4, database.find(Playlist.class, id).tracks.size()));
+    }
+
+    List<Track> suggestions() {
+        return database.find(Playlist.class, id).suggestions;
+    }
+
+    void storePlaylistWithOneSuggestion() {
+        Playlist created = new Playlist();
+        created.id = id;
+        created.suggestions.add(new Track());
+        inTransaction(() -> database.persist(created));
+    }
+
+    /** Hibernate unlinks all children with one statement when it finds their collection empty. */
+    @Test
+    void removingTheLastKnownChildKeepsThePreviousHoldersChild() {
+        storePlaylistWithOneSuggestion();
+        for (Consumer<Runnable> caller : callers()) {
+            Track added = new Track();
+            caller.accept(() -> {
+                long known = suggestions().getFirst().id;
+                previousHolder(_ -> suggestions().add(added));
+                locked.run(id, () -> suggestions().removeIf(track -> track.id == known));
+            });
+            inTransaction(() -> assertEquals(
+                    List.of(added.id),
+                    suggestions().stream().map(track -> track.id).toList()));
+        }
+    }
+
+    @Test
+    void anUnflushedRemovalOfTheLastKnownChildFailsOnlyIfThereIsAnother() {
+        storePlaylistWithOneSuggestion();
+        assertRefused(() -> inTransaction(() -> {
+            suggestions().removeFirst();
+            previousHolder(_ -> suggestions().add(new Track()));
+            locked.run(id, () -> {});
+        }));
+        inTransaction(() -> {
+            assertEquals(2, suggestions().size());
+            suggestions().add(new Track());
+            previousHolder(_ -> suggestions().add(new Track()));
+            locked.run(id, () -> {});
+        });
+        inTransaction(() -> {
+            assertEquals(4, suggestions().size());
+            suggestions().clear();
+            locked.run(id, () -> {});
+        });
+        inTransaction(() -> assertEquals(0, suggestions().size()));
     }
 
     @Test
@@ -1114,6 +1200,16 @@ class StaleEntitiesTest {
             database.persist(created);
         });
         List<Runnable> changes = List.of(
+                () -> {
+                    box.get().usher = new Usher();
+                    database.persist(box.get().usher);
+                },
+                () -> {
+                    Badge badge = new Badge();
+                    badge.usher = box.get().usher;
+                    database.persist(badge);
+                    box.get().badge = badge;
+                },
                 () -> box.get().weekday = DayOfWeek.FRIDAY,
                 () -> box.get().settings = Map.of("light", "off"),
                 () -> {
