@@ -46,8 +46,12 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -122,6 +126,22 @@ class LateMessagesTest {
         assertEquals(
                 values,
                 orders.receive(100, Duration.ZERO).stream().map(Delivery::value).toList());
+    }
+
+    /** Spring reports an unknown outcome for a transaction that joins one which has already completed. */
+    @Test
+    void aMessageFromAfterTheCompletionIsNotReportedAsUnsent() {
+        var transaction =
+                new TransactionTemplate(new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
+        transaction.executeWithoutResult(_ ->
+                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+                    @Override
+                    public void afterCompletion(int status) {
+                        transaction.executeWithoutResult(_ -> sender.send("orders", "late"));
+                    }
+                }));
+        assertStored(List.of("late"));
+        assertEquals(List.of(), logs.with("ERROR", "are not sent"));
     }
 
     @Test
