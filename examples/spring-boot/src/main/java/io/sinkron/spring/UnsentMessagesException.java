@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A listener or a job gets this exception from a transaction on another thread, as in a {@code Mono}. Don't send the
  * messages yourself there, but let the method fail. If its failure is this exception or is caused by it, the starter
  * sends them before any retry. After any other failure it sends them in the background, unless {@link #unsent} has been
- * called. It can't tell for whom a thread works, so this applies to every transaction that sent during the failed run.
+ * called by then. It can't tell for whom a thread works, so this applies to every transaction that sent during the failed
+ * run. A message that you send again can therefore arrive twice, unless it has a deduplication id.
  */
 @NullMarked
 public final class UnsentMessagesException extends RuntimeException {
