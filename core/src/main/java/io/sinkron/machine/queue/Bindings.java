@@ -38,6 +38,11 @@ public final class Bindings {
         return byTopic.containsKey(queue);
     }
 
+    /** Whether a queue is bound to any topic. This looks at all bindings. */
+    boolean isBound(String queue) {
+        return byTopic.values().stream().anyMatch(bound -> bound.contains(queue));
+    }
+
     /** Returns a view of all topics with their bound queues, sorted. */
     public Map<String, List<String>> all() {
         return Collections.unmodifiableMap(byTopic);

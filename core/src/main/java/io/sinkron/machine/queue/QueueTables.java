@@ -213,9 +213,7 @@ public final class QueueTables {
      * gets into the log.
      */
     private boolean drainsTopic(QueueTable table, long fullAt) {
-        if (fullAt == 0
-                || table.messageBytes(true) >= NEARLY_EMPTY_BYTES
-                || bindings.all().values().stream().noneMatch(bound -> bound.contains(table.name()))) {
+        if (fullAt == 0 || table.messageBytes(true) >= NEARLY_EMPTY_BYTES || !bindings.isBound(table.name())) {
             return false;
         }
         boolean isNearLimits = -room.freeBytes < allowedExcess(room.budgetBytes)

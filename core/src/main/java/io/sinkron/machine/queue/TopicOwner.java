@@ -211,12 +211,18 @@ final class TopicOwner {
         }
     }
 
+    static boolean awaits(OwnedQueue topic, MoveTransfer transfer) {
+        CopyLane lane = topic.lanes.get(transfer.to());
+        return lane != null && transfer.equals(lane.transfer);
+    }
+
     /** Takes the answer to a request of a transfer of copies. */
     void transferred(OwnedQueue topic, MoveTransfer transfer, Answer answer, long now) {
-        CopyLane lane = topic.lanes.get(transfer.to());
-        if (lane == null || !transfer.equals(lane.transfer)) {
+        if (!awaits(topic, transfer)) {
             return;
-        } else if (answer instanceof QueueAnswer.Enqueued) {
+        }
+        CopyLane lane = lane(topic, transfer.to());
+        if (answer instanceof QueueAnswer.Enqueued) {
             lane.arrived.addAll(transfer.sent());
             lane.obstacle = transfer.sent().size() < lane.offered ? lane.obstacle : "";
             lane.failures = 0;

@@ -9,12 +9,14 @@ import io.sinkron.Codec;
 import io.sinkron.NodeId;
 import io.sinkron.common.FeatureLevel;
 import io.sinkron.machine.raft.RaftMessage.AppendEntries;
+import io.sinkron.queue.Delivery;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.spi.Message;
 import io.sinkron.spi.NewMessage;
 import io.sinkron.spi.QueueOp;
 import io.sinkron.transport.inmemory.sim.SimulatedNodes.Memory;
 import io.sinkron.transport.inmemory.sim.world.WorldObserver;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,6 +25,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A topic's copies and redriven messages, whose target is full or loses them. */
@@ -130,6 +133,46 @@ class QueueTransfersTest implements WorldObserver {
 
     private long stateBytes() {
         return three.call(0, () -> three.node(0).cluster().status().state().bytes());
+    }
+
+    /** The owner fails at many moments of a transfer, and returns after its successor has moved later messages. */
+    @ParameterizedTest
+    @CsvSource({"true, false", "false, false", "true, true", "false, true"})
+    void aFormerOwnersCopiesNeverArriveBehindLaterOnes(boolean isPaused, boolean needsSnapshot) {
+        three = new SimulatedNodes(
+                Memory.REPLICATED, needsSnapshot ? SimulatedNodes::withShortLog : options -> options);
+        List<String> targets = List.of("billing", "mail", "search", "audit", "stock");
+        three.run(0, () -> targets.forEach(target -> three.node(0).queues().bind("source", target)));
+        for (int step = 0; step < 20; step++) {
+            int owner = three.index(
+                    three.call(0, () -> three.node(0).queues().status("source").owner()));
+            int other = (owner + 1) % 3;
+            MessageQueue<String> source = three.node(other).queue("source", Codec.utf8());
+            three.run(other, () -> source.send("old"));
+            three.pass(Duration.ofNanos(step * 300_000L));
+            if (isPaused) {
+                three.host(owner).pause(ofSeconds(7).toNanos());
+            } else {
+                three.isolate(owner);
+            }
+            three.pass(ofSeconds(5));
+            three.run(other, () -> source.send("new"));
+            three.pass(ofSeconds(1));
+            three.heal();
+            three.pass(ofSeconds(15));
+            for (String target : targets) {
+                List<String> values = three.call(other, () -> {
+                    var deliveries =
+                            three.node(other).queue(target, Codec.utf8()).receive(100, Duration.ZERO);
+                    deliveries.forEach(Delivery::ack);
+                    return deliveries.stream().map(Delivery::value).toList();
+                });
+                assertEquals(
+                        List.of("old", "new"),
+                        List.of(values.getFirst(), values.getLast()),
+                        values + " in step " + step);
+            }
+        }
     }
 
     /** Imitates a write that a replica lacks: the store confirms messages that vanish at once. */
