@@ -155,7 +155,8 @@ local function decided(request, memory, now)
   if memory and now - unpackStruct('>i8', memory) < DAY then
     return sub(memory, 9, 16) == request.fingerprint and 'E' .. sub(memory, 17) or 'i'
   end
-  return isFull and not request.isMove and not request.isLatest and outOfMemory() -- the source of a move frees as much, and a version may
+  -- The source of a move or an exchange frees as much, and a version may.
+  return isFull and not (request.isMove or request.isExchange or request.isLatest) and outOfMemory()
 end
 
 -- Gives a request's new messages the sequences behind one, and adds their keys and themselves to `coming`. `ids` and `stored` are from dedupsOf().

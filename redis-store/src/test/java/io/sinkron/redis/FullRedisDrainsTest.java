@@ -1,6 +1,7 @@
 package io.sinkron.redis;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.sinkron.CallOptions;
@@ -11,13 +12,15 @@ import io.sinkron.cache.CacheConfig;
 import io.sinkron.cache.CoherentCache;
 import io.sinkron.cache.Durability;
 import io.sinkron.cache.PutOptions;
+import io.sinkron.queue.Delivery;
 import io.sinkron.queue.MessageQueue;
+import io.sinkron.queue.QueueFullException;
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A Redis that is full of short-lived entries gets its room back, although an unsaved value holds the horizon up. */
+/** A full Redis gets its room back without an operator. */
 @Tag("slow")
 class FullRedisDrainsTest {
     private static final String PAGE = "p".repeat(20_000);
@@ -34,6 +37,7 @@ class FullRedisDrainsTest {
 
     private static final String USED = "return tonumber(string.match(redis.call('INFO'), 'used_memory:(%d+)'))";
 
+    /** An unsaved value holds the horizon up meanwhile. */
     @Test
     void endedEntriesMakeRoomForUnsavedValuesAndForMessages() throws Exception {
         try (RedisProcess redis = RedisProcess.start("maxmemory-policy", "noeviction");
@@ -66,6 +70,39 @@ class FullRedisDrainsTest {
             await(() -> number(redis.command("ZCARD", "sinkron:memory:waiting")) == 0);
             assertEquals(1, number(redis.command("EVAL", PASS_TIME, "0")), "the unsaved value has arrived");
             orders.send(PAGE);
+        }
+    }
+
+    @Test
+    void consumersDrainATopicThatHasFilledRedis() throws Exception {
+        try (RedisProcess redis = RedisProcess.start("maxmemory-policy", "noeviction");
+                RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS);
+                Sinkron node = Sinkron.builder()
+                        .node("n1")
+                        .volatileLog()
+                        .queueStore(stores.queueStore())
+                        .start()) {
+            node.awaitReady(Duration.ofSeconds(30));
+            MessageQueue<String> orders = node.queue("orders", Codec.utf8());
+            MessageQueue<String> mail = node.queue("mail", Codec.utf8());
+            for (int i = 0; i < 2 * PAGES; i++) {
+                orders.send(i + PAGE);
+            }
+            mail.reconfigure(settings -> settings.maxBytes(1));
+            node.queues().bind("orders", "mail");
+            redis.command("CONFIG", "SET", "maxmemory", "1");
+            mail.reconfigure(settings -> settings.maxBytes(0));
+
+            await(() -> mail.stats().ready() > 0
+                    && node.cluster().findings().stream().anyMatch(FindingCode.MESSAGES_STUCK::matches));
+            assertTrue(mail.stats().ready() < PAGES, "an idle queue gets one page");
+            assertThrows(QueueFullException.class, () -> orders.send(PAGE));
+            for (int i = 0; i < 2 * PAGES; i++) {
+                Delivery<String> copy = mail.receive(1, Duration.ofSeconds(30)).getFirst();
+                assertEquals(i + PAGE, copy.value());
+                copy.ack();
+            }
+            await(() -> orders.stats().leaving() == 0);
         }
     }
 
