@@ -71,7 +71,7 @@ final class StaleEntities {
                 for (Object entity : isSmall ? all(context) : namedBy(arguments, session)) {
                     isCurrent &= makeCurrent(entity, session);
                 }
-                if (!isCurrent) {
+                if (!isCurrent || lacksChildren(session)) {
                     guard(session, lock);
                 }
                 StoredRows.endReads(session);
@@ -152,6 +152,19 @@ final class StaleEntities {
         return true;
     }
 
+    /** Such a parent isn't refreshed, because only a write that empties its collection can do harm. */
+    private static boolean lacksChildren(EventSource session) {
+        var entries = session.getPersistenceContextInternal().reentrantSafeEntityEntries();
+        if (entries.length == 0) {
+            return false; // The session may not have a connection yet.
+        }
+        try (StoredRows rows = new StoredRows(session)) {
+            return Stream.of(entries)
+                    .map(Map.Entry::getValue)
+                    .anyMatch(entry -> differs(entry, () -> rows.lacksChildren(entry)));
+        }
+    }
+
     /** Hibernate can't translate the comparison's query for every mapping. Such an entity stays unprotected. */
     private static boolean differs(EntityEntry entry, BooleanSupplier comparison) {
         try {
@@ -208,6 +221,11 @@ final class StaleEntities {
                 events.appendListeners(EventType.PRE_DELETE, event -> checkRow(event.getEntity()));
                 events.appendListeners(EventType.PRE_COLLECTION_UPDATE, StaleEntities::checkCollection);
                 events.appendListeners(EventType.PRE_COLLECTION_REMOVE, StaleEntities::checkCollection);
+                events.appendListeners(
+                        EventType.POST_COLLECTION_UPDATE,
+                        event -> check(
+                                event.getAffectedOwnerOrNull(),
+                                (rows, entry) -> rows.hasMissedRemoval(entry, event.getCollection())));
             }
         }
         GUARDED.get().computeIfAbsent(session, _ -> new ArrayDeque<>()).push(lock);

@@ -16,11 +16,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Date;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -31,6 +33,7 @@ import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.dialect.MySQLDialect;
 import org.hibernate.engine.spi.CollectionEntry;
 import org.hibernate.engine.spi.EntityEntry;
+import org.hibernate.engine.spi.EntityKey;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.metamodel.mapping.EntityDiscriminatorMapping;
 import org.hibernate.persister.collection.CollectionPersister;
@@ -50,6 +53,8 @@ import org.springframework.util.SerializationUtils;
  */
 @NullMarked
 final class StoredRows implements AutoCloseable {
+    private static final String SHARED = " lock in share mode";
+
     private final EventSource session;
     private final StatelessSession reader;
 
@@ -147,16 +152,32 @@ final class StoredRows implements AutoCloseable {
         boolean deletesAll = type.needsRemove()
                 && !collection.isSnapshotEmpty(collection.getStoredSnapshot())
                 && (isRemoved || collection.empty() || collection.needsRecreate(type));
-        if (type.isOneToMany() && !deletesAll) {
-            return false;
+        if (type.isOneToMany()) {
+            lockClause = isMySql(session) ? SHARED : "";
+            return deletesAll && lacksChildren(owner, collection);
         }
         boolean replaces = deletesAll || (type.hasIndex() && collection.hasDeletes(type));
         Iterator<?> entries = collection.entries(type);
         for (int i = 0; !replaces && entries.hasNext(); i++) {
             replaces = collection.needsUpdating(entries.next(), i, type.getElementType());
         }
-        lockClause = replaces && isMySql(session) ? " lock in share mode" : "";
+        lockClause = replaces && isMySql(session) ? SHARED : "";
         return hasChanged(owner, collection, true);
+    }
+
+    /**
+     * Whether a flush has just tried to remove an element of a set that another transaction had removed. Its row is then
+     * still in an old snapshot of MySQL, so no locking read is needed.
+     */
+    boolean hasMissedRemoval(EntityEntry owner, @Nullable PersistentCollection<?> collection) {
+        if (!isMySql(session)
+                || !(collection instanceof Set<?> set)
+                || !isComparable(collection)
+                || typeOf(collection, session).isOneToMany()) {
+            return false;
+        }
+        session.getJdbcCoordinator().executeBatch();
+        return selectElements("0", owner, typeOf(collection, session), "").size() > set.size();
     }
 
     /** Whether the row is gone, or an update would overwrite a value that the session hasn't seen. */
@@ -169,7 +190,7 @@ final class StoredRows implements AutoCloseable {
                 .filter(each -> each.isCompared && !each.type.isCollectionType() && !each.type.isAnyType())
                 .toList();
         StringBuilder columns = new StringBuilder("0");
-        Map<String, @Nullable Object> keys = new HashMap<>();
+        List<Attribute> references = new ArrayList<>();
         for (Attribute each : written) {
             // The database compares a foreign key, which Hibernate can't select. A join would lock the other row too.
             if (!(each.type instanceof EntityType target)) {
@@ -177,20 +198,36 @@ final class StoredRows implements AutoCloseable {
             } else if (each.loaded == null) {
                 columns.append(", case when fk(o." + each.path + ") is null then 1 end");
             } else {
-                String name = "key" + keys.size();
+                String name = "key" + references.size();
                 String test = target.isReferenceToPrimaryKey()
                         ? "fk(o." + each.path + ") = :" + name
                         : "exists (select 1 from o." + each.path + " a where id(a) = :" + name + ")";
                 columns.append(", case when " + test + " then 1 end");
-                keys.put(name, idOf(target, each.loaded));
+                references.add(each);
             }
         }
         var query = query(columns.toString(), entry.getEntityName() + " o", entry.getId(), "");
-        keys.forEach(query::setParameter);
+        for (int i = 0; i < references.size(); i++) {
+            bindId(query, "key" + i, (EntityType) references.get(i).type, references.get(i).loaded);
+        }
         List<Object[]> rows = query.getResultList();
         return rows.isEmpty()
                 || IntStream.range(0, written.size())
                         .anyMatch(i -> !isSame(entry, written.get(i), rows.getFirst()[i + 1]));
+    }
+
+    /** Hibernate would serialize an id whose declared type is generic, and refuses a type for a primitive one. */
+    @SuppressWarnings("unchecked") // the id has that type
+    private void bindId(SelectionQuery<?> query, String name, EntityType target, @Nullable Object entity) {
+        if (target.getAssociatedEntityPersister(session.getFactory()).getIdentifierType() instanceof BasicType<?> type
+                && !query.getParameterMetadata()
+                        .getQueryParameter(name)
+                        .getParameterType()
+                        .isPrimitive()) {
+            query.setParameter(name, idOf(target, entity), (BasicType<Object>) type);
+        } else {
+            query.setParameter(name, idOf(target, entity));
+        }
     }
 
     /** @param selected the attribute's value, or for a reference, null if its foreign key differs */
@@ -206,7 +243,46 @@ final class StoredRows implements AutoCloseable {
     }
 
     boolean haveCollectionsChanged(EntityEntry entry) {
-        return collectionsOf(entry).anyMatch(each -> isComparable(each) && hasChanged(entry, each, false));
+        return collectionsOf(entry)
+                .filter(each -> isComparable(each)
+                        && (typeOf(each, session).hasIndex()
+                                || !typeOf(each, session).isOneToMany()))
+                .anyMatch(each -> hasChanged(entry, each, false));
+    }
+
+    /** Whether emptying a loaded one-to-many collection would unlink a child that it doesn't contain. */
+    boolean lacksChildren(EntityEntry entry) {
+        return collectionsOf(entry)
+                .filter(each -> isComparable(each) && typeOf(each, session).isOneToMany())
+                .anyMatch(each -> typeOf(each, session).needsRemove() && lacksChildren(entry, each));
+    }
+
+    /** A child that this transaction has written doesn't count, because it may have been inserted with its key. */
+    @SuppressWarnings("removal") // Hibernate 7 has no other way to the Type of an element
+    private boolean lacksChildren(EntityEntry owner, PersistentCollection<?> collection) {
+        CollectionPersister type = typeOf(collection, session);
+        Object snapshot = collection.getStoredSnapshot();
+        Set<EntityKey> known = new HashSet<>();
+        Function<@Nullable Object, EntityKey> keyOf =
+                child -> session.generateEntityKey(idOf(type.getElementType(), child), type.getElementPersister());
+        if ((snapshot instanceof Map<?, ?> map ? map.values() : snapshot) instanceof Collection<?> children) {
+            children.stream().filter(Objects::nonNull).map(keyOf).forEach(known::add);
+        }
+        return selectElements("id(e)", owner, type, "").stream()
+                .map(row -> keyOf.apply(row[0]))
+                .filter(key -> !known.contains(key))
+                .map(session.getPersistenceContextInternal()::getEntity)
+                .anyMatch(child -> !isWritten(child));
+    }
+
+    private boolean isWritten(@Nullable Object entity) {
+        return entity != null && session.contains(entity) && session.getCurrentLockMode(entity) == LockMode.WRITE;
+    }
+
+    private List<Object[]> selectElements(String columns, EntityEntry owner, CollectionPersister type, String rest) {
+        String entity = type.getOwnerEntityPersister().getEntityName();
+        return select(
+                columns, entity + " o join o" + type.getRole().substring(entity.length()) + " e", owner.getId(), rest);
     }
 
     /** Whether a collection is loaded, and writes rows or foreign keys itself. It has none before its first flush. */
@@ -223,7 +299,7 @@ final class StoredRows implements AutoCloseable {
     /**
      * Whether a loaded collection differs from the database.
      *
-     * @param isFlushing whether the session may already have updated the elements, or moved them to another parent
+     * @param isFlushing whether the session may already have updated the elements
      */
     @SuppressWarnings("removal") // Hibernate 7 has no other way to the Type of an element
     private boolean hasChanged(EntityEntry owner, PersistentCollection<?> collection, boolean isFlushing) {
@@ -240,11 +316,10 @@ final class StoredRows implements AutoCloseable {
             return false;
         }
         Type element = type.getElementType();
-        String entity = type.getOwnerEntityPersister().getEntityName();
-        List<Object[]> rows = new ArrayList<>(select(
+        List<Object[]> rows = new ArrayList<>(selectElements(
                 (hasKeys ? "key(e)" : "0") + (element.isEntityType() ? ", id(e)" : ", value(e)"),
-                entity + " o join o" + type.getRole().substring(entity.length()) + " e",
-                owner.getId(),
+                owner,
+                type,
                 isOrdered ? "order by index(e)" : ""));
         for (Object loaded : elements.stream().filter(Objects::nonNull).toList()) {
             int match = IntStream.range(0, isOrdered ? Math.min(1, rows.size()) : rows.size())
@@ -256,7 +331,7 @@ final class StoredRows implements AutoCloseable {
                     .orElse(-1);
             if (match >= 0) {
                 rows.remove(match);
-            } else if (!(isFlushing && (type.isOneToMany() || isHiddenByOwnUpdate(element, loaded)))) {
+            } else if (!(isFlushing && isHiddenByOwnUpdate(element, loaded))) {
                 return true;
             }
         }
@@ -266,10 +341,7 @@ final class StoredRows implements AutoCloseable {
     /** A flush updates entities before collections, and such an update can hide an element. */
     private boolean isHiddenByOwnUpdate(Type element, Object loaded) {
         Object entity = loaded instanceof Map.Entry<?, ?> pair ? pair.getValue() : loaded;
-        return element instanceof EntityType target
-                && session.contains(entity)
-                && session.getCurrentLockMode(entity) == LockMode.WRITE
-                && isHidden(target, idOf(target, entity));
+        return element instanceof EntityType target && isWritten(entity) && isHidden(target, idOf(target, entity));
     }
 
     static Stream<PersistentCollection<?>> collectionsOf(EntityEntry entry) {

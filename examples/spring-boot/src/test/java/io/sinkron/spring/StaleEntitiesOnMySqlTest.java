@@ -72,6 +72,25 @@ class StaleEntitiesOnMySqlTest extends StaleEntitiesTest {
         inTransaction(() -> assertEquals(2, suggestions().size()));
     }
 
+    @Test
+    void anOldSnapshotFailsTheReplacementOfAnElementThatIsGone() {
+        LongConsumer befriendOnly = key -> {
+            wallet().friends.clear();
+            wallet().friends.add(database.find(Wallet.class, key));
+        };
+        inTransaction(() -> befriendOnly.accept(id));
+        inTransaction(() -> open(id + 2));
+        assertRefused(() -> inSnapshot(() -> {
+            previousHolder(_ -> befriendOnly.accept(id + 1));
+            locked.run(id, () -> befriendOnly.accept(id + 2));
+        }));
+        inSnapshot(() -> locked.run(id, () -> befriendOnly.accept(id + 2)));
+        assertEquals(
+                List.of(id + 2),
+                stored(wallet ->
+                        wallet.friends.stream().map(friend -> friend.id).toList()));
+    }
+
     /** A locking read of a collection would lock the gap into which both transactions insert. */
     @Test
     void additionsToTheCollectionsOfNeighboursDoNotWaitForEachOther() {

@@ -36,6 +36,7 @@ import jakarta.persistence.JoinTable;
 import jakarta.persistence.Lob;
 import jakarta.persistence.ManyToMany;
 import jakarta.persistence.ManyToOne;
+import jakarta.persistence.MappedSuperclass;
 import jakarta.persistence.OneToMany;
 import jakarta.persistence.OneToOne;
 import jakarta.persistence.OrderColumn;
@@ -272,6 +273,9 @@ class StaleEntitiesTest {
         @Id
         @GeneratedValue
         Long id;
+
+        @Column(name = "suggested_for", updatable = false)
+        Long suggestedFor;
     }
 
     @Entity(name = "purchase")
@@ -446,6 +450,19 @@ class StaleEntitiesTest {
         UUID id = UUID.randomUUID();
     }
 
+    /** Declares its id as Spring Data's {@code AbstractPersistable} does. */
+    @MappedSuperclass
+    abstract static class Identified<I extends Serializable> {
+        @Id
+        @GeneratedValue
+        I id;
+    }
+
+    @Entity(name = "cleaner")
+    static class Cleaner extends Identified<Long> {
+        long shifts;
+    }
+
     @Entity(name = "badge")
     static class Badge {
         @Id
@@ -478,6 +495,9 @@ class StaleEntitiesTest {
 
         @ManyToOne
         Badge badge;
+
+        @ManyToOne
+        Cleaner cleaner;
 
         @OneToOne
         Wallet payer;
@@ -544,6 +564,7 @@ class StaleEntitiesTest {
                         Seat.class,
                         Usher.class,
                         Badge.class,
+                        Cleaner.class,
                         Box.class,
                         Purchase.class,
                         Playlist.class,
@@ -586,7 +607,7 @@ class StaleEntitiesTest {
         inTransaction(() -> List.of(id, id + 1).forEach(this::open));
     }
 
-    private Wallet open(long key) {
+    Wallet open(long key) {
         Wallet wallet = new Wallet();
         wallet.id = key;
         wallet.steps.addAll(List.of("a", "b"));
@@ -1071,15 +1092,41 @@ class StaleEntitiesTest {
         storePlaylistWithOneSuggestion();
         for (Consumer<Runnable> caller : callers()) {
             Track added = new Track();
-            caller.accept(() -> {
+            assertRefused(() -> caller.accept(() -> {
                 long known = suggestions().getFirst().id;
                 previousHolder(_ -> suggestions().add(added));
                 locked.run(id, () -> suggestions().removeIf(track -> track.id == known));
-            });
-            inTransaction(() -> assertEquals(
-                    List.of(added.id),
-                    suggestions().stream().map(track -> track.id).toList()));
+            }));
+            inTransaction(() -> assertTrue(suggestions().removeIf(track -> track.id.equals(added.id))));
         }
+    }
+
+    @Test
+    void aChildThatTheSessionHasSavedItselfIsNoConflict() {
+        storePlaylistWithOneSuggestion();
+        Track saved = new Track();
+        saved.suggestedFor = id;
+        inTransaction(() -> {
+            List<Track> early = suggestions();
+            assertEquals(1, early.size());
+            database.persist(saved);
+            database.flush();
+            locked.run(id, () -> assertSame(early, suggestions()));
+            early.clear();
+        });
+        inTransaction(() -> assertEquals(0, suggestions().size()));
+    }
+
+    @Test
+    void aBatchDoesNotReadAParentsChildrenForEachLock() {
+        storePlaylistWithOneSuggestion();
+        inTransaction(() -> LongStream.range(0, 60).forEach(_ -> suggestions().add(new Track())));
+        inTransaction(() -> {
+            assertEquals(61, suggestions().size());
+            statements.set(0);
+            locked.run(id, () -> {});
+            assertEquals(1, statements.get(), "the parent's row");
+        });
     }
 
     @Test
@@ -1209,6 +1256,10 @@ class StaleEntitiesTest {
                     badge.usher = box.get().usher;
                     database.persist(badge);
                     box.get().badge = badge;
+                },
+                () -> {
+                    box.get().cleaner = new Cleaner();
+                    database.persist(box.get().cleaner);
                 },
                 () -> box.get().weekday = DayOfWeek.FRIDAY,
                 () -> box.get().settings = Map.of("light", "off"),
