@@ -61,7 +61,7 @@ final class ReplacedValues implements SessionEventListener {
                 StoredRows.collectionsOf(entry)
                         .filter(each -> each.getRole() != null)
                         .forEach(collection -> {
-                            var role = StoredRows.typeOf(collection, session);
+                            var role = StoredCollections.typeOf(collection, session);
                             @SuppressWarnings("removal") // Hibernate 7 has no other way to the Type of an element
                             Type element = role.getElementType();
                             types.put(collection, element);

@@ -126,7 +126,8 @@ final class StaleEntities {
         }
         List<Object> affected;
         try (StoredRows rows = new StoredRows(session)) {
-            if (!differs(entry, () -> rows.hasChanged(entry) || rows.haveCollectionsChanged(entry))) {
+            if (!differs(
+                    entry, () -> rows.hasChanged(entry) || rows.collections().haveChanged(entry))) {
                 return true;
             }
             // The query of a refresh also overwrites the associated entities that it joins.
@@ -161,7 +162,7 @@ final class StaleEntities {
         try (StoredRows rows = new StoredRows(session)) {
             return Stream.of(entries)
                     .map(Map.Entry::getValue)
-                    .anyMatch(entry -> differs(entry, () -> rows.lacksChildren(entry)));
+                    .anyMatch(entry -> differs(entry, () -> rows.collections().lacksChildren(entry)));
         }
     }
 
@@ -209,7 +210,7 @@ final class StaleEntities {
                 || StoredRows.collectionsOf(entry)
                         .anyMatch(collection -> collection.isDirty()
                                 || (collection.wasInitialized()
-                                        && !collection.equalsSnapshot(StoredRows.typeOf(collection, session))));
+                                        && !collection.equalsSnapshot(StoredCollections.typeOf(collection, session))));
     }
 
     private static void guard(EventSource session, LockHandle lock) {
@@ -225,7 +226,7 @@ final class StaleEntities {
                         EventType.POST_COLLECTION_UPDATE,
                         event -> check(
                                 event.getAffectedOwnerOrNull(),
-                                (rows, entry) -> rows.hasMissedRemoval(entry, event.getCollection())));
+                                (rows, entry) -> rows.collections().hasMissedRemoval(entry, event.getCollection())));
             }
         }
         GUARDED.get().computeIfAbsent(session, _ -> new ArrayDeque<>()).push(lock);
@@ -241,7 +242,7 @@ final class StaleEntities {
         boolean isRemoved = event instanceof PreCollectionRemoveEvent;
         check(
                 event.getAffectedOwnerOrNull(),
-                (rows, entry) -> rows.wouldOverwrite(entry, event.getCollection(), isRemoved));
+                (rows, entry) -> rows.collections().wouldOverwrite(entry, event.getCollection(), isRemoved));
     }
 
     private static void check(@Nullable Object entity, BiPredicate<StoredRows, EntityEntry> hasChanged) {

@@ -14,15 +14,9 @@ import java.time.temporal.ChronoField;
 import java.time.temporal.Temporal;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.Date;
-import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
-import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -31,12 +25,9 @@ import org.hibernate.StatelessSession;
 import org.hibernate.bytecode.enhance.spi.LazyPropertyInitializer;
 import org.hibernate.collection.spi.PersistentCollection;
 import org.hibernate.dialect.MySQLDialect;
-import org.hibernate.engine.spi.CollectionEntry;
 import org.hibernate.engine.spi.EntityEntry;
-import org.hibernate.engine.spi.EntityKey;
 import org.hibernate.event.spi.EventSource;
 import org.hibernate.metamodel.mapping.EntityDiscriminatorMapping;
-import org.hibernate.persister.collection.CollectionPersister;
 import org.hibernate.query.SelectionQuery;
 import org.hibernate.type.BasicType;
 import org.hibernate.type.ComponentType;
@@ -53,8 +44,6 @@ import org.springframework.util.SerializationUtils;
  */
 @NullMarked
 final class StoredRows implements AutoCloseable {
-    private static final String SHARED = " lock in share mode";
-
     private final EventSource session;
     private final StatelessSession reader;
 
@@ -124,7 +113,7 @@ final class StoredRows implements AutoCloseable {
         return !select("0", entry.getEntityName() + " o", entry.getId(), "").isEmpty();
     }
 
-    private List<Object[]> select(String columns, String from, Object id, String rest) {
+    List<Object[]> select(String columns, String from, Object id, String rest) {
         return query(columns, from, id, rest).getResultList();
     }
 
@@ -133,51 +122,19 @@ final class StoredRows implements AutoCloseable {
         return reader.createSelectionQuery(query, Object[].class).setParameter("id", id);
     }
 
-    /** Compares a row that a flush is about to write. In an old snapshot of MySQL, only a locking read is current. */
+    /** Makes the further queries current even in an old snapshot of MySQL, which takes a locking read. */
+    void readLatest(String clauseOfMySql) {
+        lockClause = isMySql(session) ? " " + clauseOfMySql : "";
+    }
+
+    StoredCollections collections() {
+        return new StoredCollections(session, this);
+    }
+
+    /** Compares a row that a flush is about to write. */
     boolean wouldOverwrite(EntityEntry entry) {
-        lockClause = isMySql(session) ? " for update" : "";
+        readLatest("for update");
         return hasChanged(entry);
-    }
-
-    /**
-     * Compares a collection that a flush is about to write or remove. MySQL's locking read also locks the gaps beside
-     * the collection's rows, into which other owners insert, so it is used only if the flush can overwrite something.
-     */
-    @SuppressWarnings("removal") // Hibernate 7 has no other way to the Type of an element
-    boolean wouldOverwrite(EntityEntry owner, @Nullable PersistentCollection<?> collection, boolean isRemoved) {
-        if (collection == null || !isComparable(collection)) {
-            return false;
-        }
-        CollectionPersister type = typeOf(collection, session);
-        boolean deletesAll = type.needsRemove()
-                && !collection.isSnapshotEmpty(collection.getStoredSnapshot())
-                && (isRemoved || collection.empty() || collection.needsRecreate(type));
-        if (type.isOneToMany()) {
-            lockClause = isMySql(session) ? SHARED : "";
-            return deletesAll && lacksChildren(owner, collection);
-        }
-        boolean replaces = deletesAll || (type.hasIndex() && collection.hasDeletes(type));
-        Iterator<?> entries = collection.entries(type);
-        for (int i = 0; !replaces && entries.hasNext(); i++) {
-            replaces = collection.needsUpdating(entries.next(), i, type.getElementType());
-        }
-        lockClause = replaces && isMySql(session) ? SHARED : "";
-        return hasChanged(owner, collection, true);
-    }
-
-    /**
-     * Whether a flush has just tried to remove an element of a set that another transaction had removed. Its row is then
-     * still in an old snapshot of MySQL, so no locking read is needed.
-     */
-    boolean hasMissedRemoval(EntityEntry owner, @Nullable PersistentCollection<?> collection) {
-        if (!isMySql(session)
-                || !(collection instanceof Set<?> set)
-                || !isComparable(collection)
-                || typeOf(collection, session).isOneToMany()) {
-            return false;
-        }
-        session.getJdbcCoordinator().executeBatch();
-        return selectElements("0", owner, typeOf(collection, session), "").size() > set.size();
     }
 
     /** Whether the row is gone, or an update would overwrite a value that the session hasn't seen. */
@@ -242,108 +199,6 @@ final class StoredRows implements AutoCloseable {
                         && select("id(a)", joined, entry.getId(), "").isEmpty());
     }
 
-    boolean haveCollectionsChanged(EntityEntry entry) {
-        return collectionsOf(entry)
-                .filter(each -> isComparable(each)
-                        && (typeOf(each, session).hasIndex()
-                                || !typeOf(each, session).isOneToMany()))
-                .anyMatch(each -> hasChanged(entry, each, false));
-    }
-
-    /** Whether emptying a loaded one-to-many collection would unlink a child that it doesn't contain. */
-    boolean lacksChildren(EntityEntry entry) {
-        return collectionsOf(entry)
-                .filter(each -> isComparable(each) && typeOf(each, session).isOneToMany())
-                .anyMatch(each -> typeOf(each, session).needsRemove() && lacksChildren(entry, each));
-    }
-
-    /** A child that this transaction has written doesn't count, because it may have been inserted with its key. */
-    @SuppressWarnings("removal") // Hibernate 7 has no other way to the Type of an element
-    private boolean lacksChildren(EntityEntry owner, PersistentCollection<?> collection) {
-        CollectionPersister type = typeOf(collection, session);
-        Object snapshot = collection.getStoredSnapshot();
-        Set<EntityKey> known = new HashSet<>();
-        Function<@Nullable Object, EntityKey> keyOf =
-                child -> session.generateEntityKey(idOf(type.getElementType(), child), type.getElementPersister());
-        if ((snapshot instanceof Map<?, ?> map ? map.values() : snapshot) instanceof Collection<?> children) {
-            children.stream().filter(Objects::nonNull).map(keyOf).forEach(known::add);
-        }
-        return selectElements("id(e)", owner, type, "").stream()
-                .map(row -> keyOf.apply(row[0]))
-                .filter(key -> !known.contains(key))
-                .map(session.getPersistenceContextInternal()::getEntity)
-                .anyMatch(child -> !isWritten(child));
-    }
-
-    private boolean isWritten(@Nullable Object entity) {
-        return entity != null && session.contains(entity) && session.getCurrentLockMode(entity) == LockMode.WRITE;
-    }
-
-    private List<Object[]> selectElements(String columns, EntityEntry owner, CollectionPersister type, String rest) {
-        String entity = type.getOwnerEntityPersister().getEntityName();
-        return select(
-                columns, entity + " o join o" + type.getRole().substring(entity.length()) + " e", owner.getId(), rest);
-    }
-
-    /** Whether a collection is loaded, and writes rows or foreign keys itself. It has none before its first flush. */
-    private boolean isComparable(PersistentCollection<?> collection) {
-        CollectionEntry known = session.getPersistenceContextInternal().getCollectionEntry(collection);
-        return collection.wasInitialized()
-                && collection.getRole() != null
-                && collection.getStoredSnapshot() != null
-                && (known == null || known.getLoadedPersister() != null)
-                && !typeOf(collection, session).isInverse()
-                && !typeOf(collection, session).isAffectedByEnabledFilters(session);
-    }
-
-    /**
-     * Whether a loaded collection differs from the database.
-     *
-     * @param isFlushing whether the session may already have updated the elements
-     */
-    @SuppressWarnings("removal") // Hibernate 7 has no other way to the Type of an element
-    private boolean hasChanged(EntityEntry owner, PersistentCollection<?> collection, boolean isFlushing) {
-        CollectionPersister type = typeOf(collection, session);
-        Object snapshot = collection.getStoredSnapshot();
-        boolean hasKeys = snapshot instanceof Map && type.hasIndex();
-        boolean isOrdered = !hasKeys && type.hasIndex();
-        Collection<?> elements = switch (snapshot) {
-            case Map<?, ?> map -> hasKeys ? map.entrySet() : map.values();
-            case Collection<?> list -> list;
-            case null, default -> null;
-        };
-        if (elements == null) {
-            return false;
-        }
-        Type element = type.getElementType();
-        List<Object[]> rows = new ArrayList<>(selectElements(
-                (hasKeys ? "key(e)" : "0") + (element.isEntityType() ? ", id(e)" : ", value(e)"),
-                owner,
-                type,
-                isOrdered ? "order by index(e)" : ""));
-        for (Object loaded : elements.stream().filter(Objects::nonNull).toList()) {
-            int match = IntStream.range(0, isOrdered ? Math.min(1, rows.size()) : rows.size())
-                    .filter(i -> (hasKeys && loaded instanceof Map.Entry<?, ?> pair)
-                            ? isSame(type.getIndexType(), rows.get(i)[0], pair.getKey())
-                                    && isSame(element, rows.get(i)[1], pair.getValue())
-                            : isSame(element, rows.get(i)[1], loaded))
-                    .findFirst()
-                    .orElse(-1);
-            if (match >= 0) {
-                rows.remove(match);
-            } else if (!(isFlushing && isHiddenByOwnUpdate(element, loaded))) {
-                return true;
-            }
-        }
-        return !rows.isEmpty();
-    }
-
-    /** A flush updates entities before collections, and such an update can hide an element. */
-    private boolean isHiddenByOwnUpdate(Type element, Object loaded) {
-        Object entity = loaded instanceof Map.Entry<?, ?> pair ? pair.getValue() : loaded;
-        return element instanceof EntityType target && isWritten(entity) && isHidden(target, idOf(target, entity));
-    }
-
     static Stream<PersistentCollection<?>> collectionsOf(EntityEntry entry) {
         return attributesOf(entry)
                 .flatMap(each ->
@@ -367,11 +222,7 @@ final class StoredRows implements AutoCloseable {
                 .flatMap(Attribute::selectable);
     }
 
-    static CollectionPersister typeOf(PersistentCollection<?> collection, EventSource session) {
-        return session.getFactory().getMappingMetamodel().getCollectionDescriptor(collection.getRole());
-    }
-
-    private boolean isSame(Type type, @Nullable Object stored, @Nullable Object loaded) {
+    boolean isSame(Type type, @Nullable Object stored, @Nullable Object loaded) {
         if (loaded instanceof Blob || loaded instanceof Clob) {
             return true;
         }
@@ -395,7 +246,7 @@ final class StoredRows implements AutoCloseable {
     }
 
     /** A query gives null for a reference to a row that a restriction or a soft deletion hides. */
-    private boolean isHidden(EntityType target, @Nullable Object id) {
+    boolean isHidden(EntityType target, @Nullable Object id) {
         var type = target.getAssociatedEntityPersister(session.getFactory());
         return id != null
                 && (type.hasWhereRestrictions() || type.getSoftDeleteMapping() != null)
@@ -411,7 +262,8 @@ final class StoredRows implements AutoCloseable {
                         && Arrays.equals(SerializationUtils.serialize(one), SerializationUtils.serialize(other)));
     }
 
-    private @Nullable Object idOf(Type association, @Nullable Object entityOrId) {
+    @Nullable
+    Object idOf(Type association, @Nullable Object entityOrId) {
         return association.getReturnedClass().isInstance(entityOrId)
                 ? session.getFactory().getPersistenceUnitUtil().getIdentifier(entityOrId)
                 : entityOrId;
