@@ -124,9 +124,9 @@ public sealed interface QueueOp {
             LATEST,
             /**
              * Adds messages that a full queue redrives. Messages that are leaving this queue don't count towards its
-             * bounds, because they may be waiting for the room that this move frees. A topic's copies for an empty queue
-             * have this kind too if the store is {@linkplain QueueAnswer.QueueFull#OUT_OF_MEMORY out of memory}. The
-             * store should accept them, because the topic frees their memory only when they have arrived.
+             * bounds, because they may be waiting for the room that this move frees. A topic's copies for a nearly
+             * empty queue have this kind too if the store is {@linkplain QueueAnswer.QueueFull#OUT_OF_MEMORY out of
+             * memory}. The store should accept them, because the topic frees their memory only when they have arrived.
              */
             EXCHANGE
         }

@@ -155,7 +155,7 @@ local function decided(request, memory, now)
   if memory and now - unpackStruct('>i8', memory) < DAY then
     return sub(memory, 9, 16) == request.fingerprint and 'E' .. sub(memory, 17) or 'i'
   end
-  -- The source of a move or an exchange frees as much, and a version may.
+  -- The source of a move frees as much, and a version may. An exchange of copies lets consumers drain a topic.
   return isFull and not (request.isMove or request.isExchange or request.isLatest) and outOfMemory()
 end
 

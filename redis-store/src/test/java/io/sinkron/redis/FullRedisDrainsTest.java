@@ -16,6 +16,7 @@ import io.sinkron.queue.Delivery;
 import io.sinkron.queue.MessageQueue;
 import io.sinkron.queue.QueueFullException;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -74,7 +75,38 @@ class FullRedisDrainsTest {
     }
 
     @Test
-    void consumersDrainATopicThatHasFilledRedis() throws Exception {
+    void consumersDrainATopicThatHasFilledRedisWhileOneMessageWaits() throws Exception {
+        withTopicInFullRedis((orders, mail) -> {
+            assertTrue(mail.stats().ready() < PAGES, "an idle queue gets one page");
+            assertThrows(QueueFullException.class, () -> orders.send(PAGE));
+            mail.receive(1, Duration.ofSeconds(30)).getFirst().postpone(Duration.ofHours(1));
+            for (int i = 1; i < 2 * PAGES; i++) {
+                Delivery<String> copy = mail.receive(1, Duration.ofSeconds(30)).getFirst();
+                assertEquals(i + PAGE, copy.value());
+                copy.ack();
+            }
+            await(() -> orders.stats().leaving() == 0);
+        });
+    }
+
+    /** Dead letters free no memory, so the copies of several such queues would multiply the topic's backlog. */
+    @Test
+    void aQueueThatRejectsItsCopiesGetsNoMoreInAFullRedis() throws Exception {
+        withTopicInFullRedis((orders, mail) -> {
+            List<Delivery<String>> copies;
+            do {
+                copies = mail.receive(PAGES, Duration.ofSeconds(3));
+                copies.forEach(copy -> copy.reject("unknown format"));
+            } while (!copies.isEmpty());
+            assertTrue(orders.stats().leaving() > PAGES, orders.stats()::toString);
+        });
+    }
+
+    private interface TopicSteps {
+        void run(MessageQueue<String> topic, MessageQueue<String> bound) throws InterruptedException;
+    }
+
+    private static void withTopicInFullRedis(TopicSteps steps) throws Exception {
         try (RedisProcess redis = RedisProcess.start("maxmemory-policy", "noeviction");
                 RedisStores stores = RedisStores.connect(redis.uri(), RedisProcess.OPTIONS);
                 Sinkron node = Sinkron.builder()
@@ -92,17 +124,9 @@ class FullRedisDrainsTest {
             node.queues().bind("orders", "mail");
             redis.command("CONFIG", "SET", "maxmemory", "1");
             mail.reconfigure(settings -> settings.maxBytes(0));
-
             await(() -> mail.stats().ready() > 0
                     && node.cluster().findings().stream().anyMatch(FindingCode.MESSAGES_STUCK::matches));
-            assertTrue(mail.stats().ready() < PAGES, "an idle queue gets one page");
-            assertThrows(QueueFullException.class, () -> orders.send(PAGE));
-            for (int i = 0; i < 2 * PAGES; i++) {
-                Delivery<String> copy = mail.receive(1, Duration.ofSeconds(30)).getFirst();
-                assertEquals(i + PAGE, copy.value());
-                copy.ack();
-            }
-            await(() -> orders.stats().leaving() == 0);
+            steps.run(orders, mail);
         }
     }
 

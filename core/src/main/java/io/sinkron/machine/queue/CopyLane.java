@@ -35,6 +35,9 @@ final class CopyLane {
 
     boolean isBackingOff;
 
+    /** The queue's count of dead letters when a full store began to take its copies; the maximum if the store has room. */
+    long deadWhenFull = Long.MAX_VALUE;
+
     CopyLane(String to) {
         this.to = to;
     }

@@ -204,6 +204,7 @@ final class TopicOwner {
         }
         if (!alive.isEmpty()) {
             MoveTransfer transfer = new MoveTransfer(topic.name, alive, options.maxBatchBytes(), nonces.next(), false);
+            transfer.deadWhenFull = lane.deadWhenFull;
             lane.transfer = transfer;
             lane.offered = alive.size();
             transfer.begin(topic.tableIn(replica.get()).map(_ -> replica.get()))
@@ -226,6 +227,7 @@ final class TopicOwner {
             lane.arrived.addAll(transfer.sent());
             lane.obstacle = transfer.sent().size() < lane.offered ? lane.obstacle : "";
             lane.failures = 0;
+            lane.deadWhenFull = transfer.isExchange() ? transfer.deadWhenFull : Long.MAX_VALUE;
             lane.transfer = null;
         } else {
             transfer.next(answer).ifPresentOrElse(state::send, () -> backOff(topic, lane, transfer, now));
@@ -250,8 +252,11 @@ final class TopicOwner {
         }
     }
 
-    /** Adds the bound queue that is most to blame to the refusal of a full topic. Leaves other answers unchanged. */
-    static QueueAnswer withStuckQueue(OwnedQueue topic, QueueAnswer answer) {
+    /** Takes the answer to a request, and adds the bound queue that is most to blame if the topic is full. */
+    static QueueAnswer answered(OwnedQueue topic, QueueAnswer answer) {
+        if (answer instanceof QueueAnswer.Enqueued) {
+            topic.lanes.values().forEach(lane -> lane.deadWhenFull = Long.MAX_VALUE);
+        }
         return answer instanceof QueueAnswer.QueueFull full && !full.equals(QueueAnswer.QueueFull.OUT_OF_MEMORY)
                 ? topic.lanes.values().stream()
                         .filter(lane -> !lane.obstacle.isEmpty())
