@@ -255,6 +255,7 @@ final class TopicOwner {
     /** Takes the answer to a request, and adds the bound queue that is most to blame if the topic is full. */
     static QueueAnswer answered(OwnedQueue topic, QueueAnswer answer) {
         if (answer instanceof QueueAnswer.Enqueued) {
+            // The store has had room for a send, so earlier dead letters no longer count against the lanes.
             topic.lanes.values().forEach(lane -> lane.deadWhenFull = Long.MAX_VALUE);
         }
         return answer instanceof QueueAnswer.QueueFull full && !full.equals(QueueAnswer.QueueFull.OUT_OF_MEMORY)
